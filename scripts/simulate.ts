@@ -257,7 +257,7 @@ function readOptions(values: Arguments): Options {
     pairs: pairs === true || planted?.needsPairs === true,
     transactions: transactions === true || planted?.needsTransactions === true,
     expiry: expiry === true || planted?.needsExpiry === true,
-    erasures: erasures === true || planted?.needsErasures === true,
+    erasures: [erasures, planted?.needsErasures].includes(true),
     events: readNumber('--events', values.events, 1, 1_000_000) ?? SHOWN_EVENTS,
     run: client
       ? schedulesOfClient(readClientPlant(plant))

@@ -531,7 +531,7 @@ export interface Retain {
   readonly prefixes?: Readonly<Record<string, { readonly days: number }>>;
 }
 
-/** Whose values are erased. It needs a `key`, or a `keyPrefix` that is not empty. */
+/** The logs to erase. It needs a `key`, or a `keyPrefix` that is not empty. */
 export interface ErasureRequest extends KeyOptions {
   /**
    * The last log to cover; by default the last committed one. A caller that repeats its request must give

@@ -188,6 +188,7 @@ function checkValueless(bytes: Buffer, index: number): void {
 
 /** The kind of the entry at an offset, erased or not. */
 export function kindAt(bytes: Buffer, start: number): EntryKind {
+  // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- parseEntry refuses all other numbers
   return (bytes[start] ?? 0) & ~ERASED;
 }
 
@@ -198,7 +199,7 @@ export function isErased({ bytes }: Pick<Entry, 'bytes'>): boolean {
 
 /** Whether an entry is an order, or is erased. Releases before 0.9.0 cannot read these. */
 export function isOfErasure({ bytes }: Entry): boolean {
-  return (bytes[0] ?? 0) >= EntryKind.Order;
+  return bytes[0] === EntryKind.Order || isErased({ bytes });
 }
 
 /** The content of an order. Only for entries of kind Order. */

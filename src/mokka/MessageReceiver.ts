@@ -30,6 +30,16 @@ interface MessageReceiverParts extends NodeContext {
   readonly view: NodeView;
 }
 
+/** The messages that need no part of replication, pushes or confirmed reads. */
+type RequestMessage = Exclude<
+  LogMessage,
+  | ReplicationMessage
+  | {
+      readonly type:
+        'forward' | 'forwardInOrder' | 'answers' | 'confirm' | 'confirmed' | 'askTerm' | 'inTerm';
+    }
+>;
+
 /**
  * Passes each received `LogMessage` to the part that handles it. Packets of the election go to
  * {@link Election.receive}.
@@ -38,8 +48,7 @@ export class MessageReceiver {
   constructor(private readonly parts: MessageReceiverParts) {}
 
   receive(from: string, message: LogMessage): void {
-    const { log, election, intake, logApi, reads, trims, memberRequests, lagRequests, view, outbox } =
-      this.parts;
+    const { log, election, intake, logApi, reads } = this.parts;
     switch (message.type) {
       case 'append':
       case 'appended':
@@ -78,6 +87,14 @@ export class MessageReceiver {
       case 'inTerm':
         election.roundAnswered(from, message);
         break;
+      default:
+        this.passOn(from, message);
+    }
+  }
+
+  private passOn(from: string, message: RequestMessage): void {
+    const { log, trims, memberRequests, lagRequests, view, outbox } = this.parts;
+    switch (message.type) {
       case 'filters':
         this.parts.readerReports.receive(from, message);
         break;

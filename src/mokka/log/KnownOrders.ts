@@ -13,8 +13,8 @@ interface KnownOrder {
 }
 
 /**
- * The orders to erase in a node's Raft log. From its commit until the store has carried it out, an order hides
- * its values from every read.
+ * The orders to erase in a node's Raft log. From its commit until the store has carried it out, an order
+ * hides its values from every read.
  */
 export class KnownOrders {
   /** The index of the last committed order that this process knows; 0 if there is none. */

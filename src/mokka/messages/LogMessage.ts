@@ -254,7 +254,7 @@ export interface RenewedMessage {
 export interface EraseMessage {
   readonly type: 'erase';
   readonly order: ErasureOrder;
-  /** The follower's commitIndex. It will see an equal order after that, so the leader appends no second one. */
+  /** The follower's commitIndex. It will see any later equal order, so the leader appends no second one. */
   readonly after: number;
 }
 

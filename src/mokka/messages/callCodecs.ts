@@ -1,4 +1,4 @@
-/** The codecs of the requests with JSON that a follower passes on: those of consumers, and orders to erase. */
+/** The codecs of a follower's requests with JSON: those of consumers, and orders to erase. */
 import { z } from 'zod';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { bytes, messageCodec, number } from './fields';

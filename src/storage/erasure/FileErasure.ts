@@ -141,7 +141,7 @@ export class FileErasure implements StoredErasure {
     this.indexes.dropTo(Math.min(to, state.floor.index));
   }
 
-  /** The orders that are not carried out. One that has left with its file has no values in the other files. */
+  /** The orders that are not carried out. One that has left with its file covers nothing here. */
   private *readOrders(to: number): WaitingSteps<ErasureOrder[]> {
     const { segments, entries } = this.store;
     const orders: ErasureOrder[] = [];

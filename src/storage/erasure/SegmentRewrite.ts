@@ -17,7 +17,7 @@ import { keyPagesBytes } from '../keys/KeyPages';
 /** The new file of a segment, until it is complete. A start removes it. */
 export const REWRITE_NAME = `${SEGMENTS_FOLDER}/rewrite`;
 
-/** A rewrite syncs its file after this many bytes. The journal's syncs would wait long behind a single one. */
+/** A rewrite syncs its file after this many bytes. The journal's syncs would wait behind one large sync. */
 const SYNC_BYTES = MiB;
 
 /** Bytes of entries without such values that one step copies: about a ms of work. */

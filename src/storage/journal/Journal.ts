@@ -275,7 +275,7 @@ export class Journal {
     this.older = this.older.filter(isNeeded);
   }
 
-  /** Makes {@link wipe} zero all present records, and the old ones that reused files have after their ends. */
+  /** Makes {@link wipe} zero all present records, and the old ones at the ends of reused files. */
   beginWipe(): void {
     this.unwiped = new Set(this.files());
   }

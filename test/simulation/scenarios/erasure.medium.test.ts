@@ -5,6 +5,7 @@ import type { PairWrite } from '../../../src/entry/payload';
 import { storeWith } from '../plants/inside';
 import { story, type Scenario } from './Scenario';
 import { expectDone, holdErasure, ONE_FILE } from './stories/erasure';
+import { present } from '../../support/present';
 
 const NAME = { session: '00c0ffee00c0ffee', nonce: 0 };
 
@@ -115,9 +116,10 @@ test('a node that has not rewritten anything hides the value from every read and
     1,
     (scenario) => {
       for (const value of ['one', 'two', 'three']) write(scenario, 'a', value);
-      const { mokka } = scenario.cluster.processAt(0) ?? expect.anything();
-      const [early, paused] = [mokka.follow(), mokka.follow()] as AsyncGenerator<LogEntry, LogEntry>[];
-      const next = (reader = early) => scenario.call(0, async () => brief((await reader!.next()).value));
+      const { mokka } = present(scenario.cluster.processAt(0));
+      const [early, paused] = [mokka.follow(), mokka.follow()];
+      const next = (reader = early) =>
+        scenario.call(0, async () => brief(present((await reader.next()).value)));
       expect([next(), next(), next(), next(paused)]).toEqual(['a=one', 'a=two', 'a=three', 'a=one']);
       holdErasure(scenario, 0);
       expect(scenario.erase(0, { key: 'a' })).toEqual({ to: 3, notDone: [{ node: 0, state: 'working' }] });

@@ -20,10 +20,11 @@ import { MalformedEntryError } from '../../../src/shared/errors';
 import { errorOf } from '../../../src/system/systemErrors';
 import { orderOf } from '../../support/storage/erasureFixture';
 import { buildLog, logs, type EntrySpec } from '../../support/storage/logFixture';
+import { present } from '../../support/present';
 
 const [previous, stranger] = buildLog(logs(2)) as [Entry, Entry];
 const ALL = new OrderSet([orderOf('', { isPrefix: true })]);
-const logOf = (spec: Partial<EntrySpec>): Entry => buildLog([{ term: 1, ...spec }], previous)[0]!;
+const logOf = (spec: Partial<EntrySpec>): Entry => present(buildLog([{ term: 1, ...spec }], previous)[0]);
 
 test('an erased put keeps its position, key, id, hash and transaction, and loses value, kv and TTL', () => {
   const entry = logOf({ kv: 'put', ttlMs: 5000, run: { position: 0, count: 3 } });
@@ -57,7 +58,7 @@ test('an erased entry follows only its predecessor, and shows each flipped bit',
   expect([followsHash(erased, previous), followsHash(erased, stranger)]).toEqual([true, false]);
   for (let bit = 0; bit < 8 * erased.bytes.length; bit++) {
     const bytes = Buffer.from(erased.bytes);
-    bytes[bit >> 3]! ^= 1 << (bit & 7);
+    bytes[bit >> 3] = bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7));
     const isAccepted = errorOf(() => parseEntry(bytes)) === null && followsHash(parseEntry(bytes), previous);
     expect({ bit, isAccepted }).toEqual({ bit, isAccepted: false });
   }

@@ -85,7 +85,7 @@ export class ErasureChecks {
     this.checkDisk(process.node);
   }
 
-  /** A user was told that a node is done with an erasure. */
+  /** Checks a node that an answer to a user calls done. */
   expectDone(node: number, keys: KeyOptions, to: number): void {
     const order = this.orders.find((each) => isOrderOf(keys, each) && each.to === to);
     if (order !== undefined) this.expectNoTrace(node, [order]);

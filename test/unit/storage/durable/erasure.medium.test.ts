@@ -16,6 +16,7 @@ import { openOn } from '../../../support/storage/openOn';
 import { SteppedDisk } from '../../../support/storage/SteppedDisk';
 import { temporaryFolder } from '../../../support/temporaryFolder';
 import { LIMITS } from './usedDisk';
+import { present } from '../../../support/present';
 
 type Disk = CrashingDisk | SteppedDisk;
 
@@ -40,7 +41,7 @@ function filled(disk: Disk, count: number, isAt: (index: number) => boolean, lim
 }
 
 function order(store: DurableLogStore, key = 'secret', isPrefix = false): void {
-  const entry = orderAfter(store.last!, key, { isPrefix });
+  const entry = orderAfter(present(store.last), key, { isPrefix });
   store.append([entry], entry.index);
 }
 
@@ -94,7 +95,7 @@ test.each([false, true])('only the segments with a value are replaced (by prefix
 test('an order is not carried out before its commit, nor after it was replaced', () => {
   const disk = new CrashingDisk();
   const { store, entries } = filled(disk, 20, () => true);
-  store.append([orderAfter(store.last!, 'secret')], 20);
+  store.append([orderAfter(present(store.last), 'secret')], 20);
   expect([store.erasure.orders, store.erasure.isDue]).toEqual([[21], false]);
   store.append(buildLog(logs(1, 2), entries.at(-1)), 21);
   expect([store.erasure.orders, store.erasure.isDue]).toEqual([[], false]);
@@ -105,7 +106,7 @@ test('a crash at any write of an erasure loses no entry, and the next start ends
     const random = new Random(crashAt, 'crash');
     const disk = new CrashingDisk();
     const { store, entries } = filled(disk, 26, (index) => index % 4 === 2);
-    store.trimTo(entries[2]!);
+    store.trimTo(present(entries[2]));
     order(store);
     let left = crashAt;
     disk.beforeChange = () => {
@@ -130,8 +131,8 @@ test('appends and a trim between the steps of an erasure lose nothing', () => {
     order(store);
     let steps = 0;
     const result = work(store, disk, () => {
-      store.append(buildLog(logs(1), store.last), store.last!.index);
-      if (steps++ === trimAt) store.trimTo(entries[25]!);
+      store.append(buildLog(logs(1), store.last), present(store.last).index);
+      if (steps++ === trimAt) store.trimTo(present(entries[25]));
     });
     expect([result, tracesOn(disk, entries)]).toEqual(['worked', []]);
     expectErased(openOn(disk.restart(), LIMITS), entries);
@@ -143,7 +144,8 @@ test('a damaged value is not erased, so the damage stays visible, and the other 
   const { store, entries } = filled(disk, 40, (index) => index === 3 || index === 30);
   const [name = ''] = disk.names('log').sort();
   const bytes = disk.bytesOf(`log/${name}`);
-  bytes[bytes.indexOf(entries[2]!.bytes) + 20]! ^= 1;
+  const at = bytes.indexOf(present(entries[2]).bytes) + 20;
+  bytes[at] = bytes.readUInt8(at) ^ 1;
   order(store);
   expect(work(store, disk)).toBe('failed');
   expect(store.erasure).toMatchObject({
@@ -175,7 +177,7 @@ test('a store is not done while a trimmed file with a value waits for its archiv
   store.close();
   const archive = { take: () => undefined, problem: 'it is full', close: () => undefined };
   const opened = openOn(disk.restart(), LIMITS, archive);
-  opened.trimTo(entries[20]!);
+  opened.trimTo(present(entries[20]));
   order(opened);
   expect([work(opened, disk), opened.erasure.problem]).toEqual([
     'failed',
@@ -191,14 +193,14 @@ test.each([10, 6000])(
     const limits = { ...STORE_LIMITS, SEGMENT_BYTES: 1_500_000 };
     const { store, entries } = filled(disk, 25_000, (index) => index % apart === 0 || index > 24_000, limits);
     const extent = store.locateEntries(500, 10_000);
-    const before = store.trimmable()[0]!.bytes;
+    const before = present(store.trimmable()[0]).bytes;
     order(store);
     work(store, disk);
-    expect(store.trimmable()[0]!.bytes).toBeLessThan(before);
-    expect([await readExtent(extent!), await readExtent(store.locateEntries(500, 1)!)]).toEqual([
-      null,
-      expect.any(Buffer),
-    ]);
+    expect(present(store.trimmable()[0]).bytes).toBeLessThan(before);
+    expect([
+      await readExtent(present(extent)),
+      await readExtent(present(store.locateEntries(500, 1))),
+    ]).toEqual([null, expect.any(Buffer)]);
     expectErased(store, entries);
     store.close();
     expect(await verifyStore([directory], () => undefined)).toMatchObject({ logs: 25_000, wrongIndexes: [] });
