@@ -543,7 +543,7 @@ export interface ErasureRequest extends KeyOptions {
 export interface ErasureApi {
   /**
    * Erases the values of logs on every node, for ever. A prefix leaves out the keys under `_mokka/`, unless
-   * it begins so. The present pair of a key, and present records under `_mokka/`, keep their values.
+   * it names those with error texts. The present pair of a key, and present records, keep their values.
    *
    * It resolves when no member is `working` any more, but ERASURE_WAIT_MS after the call at the latest. A
    * repeat with the same `to` goes on waiting.

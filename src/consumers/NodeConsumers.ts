@@ -24,6 +24,7 @@ import { isWithin, listEvents } from './status/listEvents';
 import { ConsumerChanges } from './changes/ConsumerChanges';
 import { isPause, type WaitingRecord } from '../shared/consumers/eventRecords';
 import { CLOCK_APART_MS } from '../limits/trims';
+import { untilRecordsAreDeleted } from './records/erasedRecords';
 
 /** The lists that a node makes at once. People and pages ask every few seconds, and each takes up to one. */
 export const CONSUMER_LISTS_MAX = 32;
@@ -77,6 +78,7 @@ export class NodeConsumers implements ConsumerApi {
     this.guard = new ConsumerGuard(node);
     this.scan = new WaitingScan(node.reads);
     node.onErased((order) => this.scan.erased(order));
+    node.erasures.beforeRecords = () => untilRecordsAreDeleted(node);
     this.counts = new EventCounts(node.reads);
     this.requests = new WorkRequests(node);
     this.changes = new ConsumerChanges(node, () => this.requests.sweep());

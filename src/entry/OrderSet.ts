@@ -93,7 +93,7 @@ function newBranch(): Branch {
 
 function takes(order: Order, logNumber: number, isPut: boolean): boolean {
   if (logNumber <= order.after || logNumber > order.to) return false;
-  return isPut ? !order.keepsPuts && !order.keptLogs.has(logNumber) : order.keepsAppends !== true;
+  return !isPut || (!order.keepsPuts && !order.keptLogs.has(logNumber));
 }
 
 function keeps({ keptPrefixes }: Order, bytes: Buffer, from: number, to: number): boolean {

@@ -12,8 +12,6 @@ const orderSchema = z.strictObject({
   to: logNumber,
   /** Whether it leaves out all puts, as the order of a rule does. */
   keepsPuts: z.boolean(),
-  /** Set if it leaves out all plain appends. Without its marks, a consumer could commit twice. */
-  keepsAppends: z.literal(true).optional(),
   /** The puts of present pairs, which it leaves out. */
   keptLogs: z.array(logNumber).readonly(),
   /** Longer prefixes, whose keys it leaves out. */

@@ -13,6 +13,7 @@ import { KEYS_SHOWN_MAX } from '../../limits/backups';
 import type { CheckedPairs } from '../../storage/PairCheck';
 import { escapeControls } from '../../text/escapeControls';
 import type { Output } from '../shell/Program';
+import { isReserved } from '../../shared/consumers/records';
 
 const REASONS: Readonly<Record<SeriesReason, string>> = {
   first: 'the folder had none',
@@ -60,7 +61,7 @@ export function seriesOutput({ series, made, head, newSeries, withErasedValues }
     `${newSeries === null ? added : logsInWords(head)}, written to ${made}`,
   ];
   if (newSeries !== null) lines.push(`this begins a new series, because ${REASONS[newSeries]}`);
-  if (newSeries !== null && newSeries !== 'first' && floor.index > 0)
+  if (newSeries !== null && newSeries !== 'first' && floor.index > 0 && withErasedValues.length === 0)
     lines.push('keep the series before it too: this one cannot restore every earlier point');
   return { result, warnings, lines: lines.map(escapeControls) };
 }
@@ -78,7 +79,7 @@ export function restoreOutput(
   const lacksOthers = restored.missing.isIncomplete && (keys.length > 0 || orders.length > 0 || isIncomplete);
   if (orders.length > 0)
     warnings.push(
-      `warning: --until leaves out the erasure of ${someOf(orders.map(orderInWords))}; those values may be back: erase them again`,
+      `warning: --until leaves out the erasure of ${someOf(orders.map(orderInWords))}; those values may be back: delete their pairs, and erase them again`,
     );
   if (isIncomplete)
     warnings.push(
@@ -96,8 +97,9 @@ export function restoreOutput(
 
 export function missingWarnings(keys: readonly string[]): string[] {
   const names = someOf(keys.map((key) => JSON.stringify(key)));
+  const records = keys.some(isReserved) ? '; a consumer takes the event of a missing record as done' : '';
   return keys.length > 0
-    ? [`warning: pairs are missing because their values were erased later: ${names}`]
+    ? [`warning: pairs are missing because their values were erased later: ${names}${records}`]
     : [];
 }
 

@@ -1,17 +1,12 @@
-import { mayCover, type ErasureOrder, type OrderReach } from '../../entry/order';
+import type { ErasureOrder } from '../../entry/order';
 import { OrderSet } from '../../entry/OrderSet';
-import type { ConsumerNode } from '../../mokka/requests/ConsumerNode';
-import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { TrimmedError } from '../../shared/requestErrors';
 import type { BehindKey } from '../backlog/BehindKey';
-import { isErasedEvent, type EventReads } from '../backlog/EventReads';
+import type { EventReads } from '../backlog/EventReads';
 import type { RecordWrites } from '../backlog/RecordWrites';
-import { EventRecords } from '../records/EventRecords';
+import { erasedAmong, READS_A_TURN } from '../records/erasedRecords';
 import type { HandOut } from '../workers/Worker';
 import type { WorkerParts, Workers } from '../workers/Workers';
-
-/** The single logs that one turn of the event loop reads. Each may need a block from the disk. */
-const READS_A_TURN = 16;
 
 interface ErasedParts extends WorkerParts {
   readonly reads: EventReads;
@@ -126,39 +121,5 @@ export class ErasedEvents {
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw thrown;
     }
-  }
-}
-
-/** Whether the records of a consumer have events that these orders have erased. @throws RequestError */
-export async function hasErasedEvents(
-  node: ConsumerNode,
-  { name, control, progress, needed, lockedBy }: SavedConsumer,
-  orders: readonly OrderReach[],
-): Promise<boolean> {
-  if (control === null || progress === null || lockedBy !== null) return false;
-  const to = Math.max(
-    0,
-    ...orders.filter((each) => mayCover(each, control.keyPrefix)).map((each) => each.to),
-  );
-  if (to < (needed ?? Infinity)) return false;
-  const records = new EventRecords(node.reads.pairs, name, progress.generation);
-  const indexes = Object.values(progress.behind);
-  await records.eachWaiting(({ index }) => indexes.push(index));
-  await records.eachDead(({ index }) => indexes.push(index));
-  const found = erasedAmong(
-    node,
-    indexes.values().filter((index) => index <= to),
-  );
-  return (await found.next()).done !== true;
-}
-
-async function* erasedAmong(
-  { reads }: Pick<ConsumerNode, 'reads'>,
-  indexes: Iterable<number>,
-): AsyncGenerator<number, void> {
-  let count = 0;
-  for (const index of indexes) {
-    if (++count % READS_A_TURN === 0) await reads.turn();
-    if (index > reads.floor.logNumber && reads.readFrom(index, 1, 1).some(isErasedEvent)) yield index;
   }
 }

@@ -20,7 +20,7 @@ import { replyOfError, type ConsumerCall } from './consumerCalls';
 import { sweepRecords } from './sweepRecords';
 import { waitAtMost } from '../../system/waitAtMost';
 import { mayCover, type ErasureOrder, type OrderReach } from '../../entry/order';
-import { hasErasedEvents } from './ErasedEvents';
+import { allOrdersOf, hasErasedEvents } from '../records/erasedRecords';
 import { SWEEP_WAIT_MS } from '../../limits/consumers';
 
 /** The consumers that have workers, on a leader, for one term. Any other consumer costs nothing. */
@@ -128,7 +128,7 @@ export class LeaderConsumers implements LeaderService {
   }
 
   private searchAllOrders(ms: number): void {
-    this.orders.add({ key: '', isPrefix: true, to: this.node.erasedTo(), keptPrefixes: [] });
+    this.orders.add(allOrdersOf(this.node));
     this.searchAfter(ms);
   }
 

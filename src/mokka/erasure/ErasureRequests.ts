@@ -14,6 +14,7 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { PairReads } from '../requests/PairReads';
 import type { ErasureReports } from './ErasureReports';
 import { checkedKeys, newOrder } from './newOrder';
+import { isReserved } from '../../shared/consumers/records';
 
 /** An order is sent again after this many ms. A leader drops the first one while it raises the level. */
 const SEND_AGAIN_MS = 100;
@@ -46,6 +47,8 @@ interface WaitingErasure {
  * equal order erases nothing more, so each is sent until it is committed here.
  */
 export class ErasureRequests implements ErasureApi {
+  /** An erasure of the records of consumers waits for this. It comes from outside: see `src/consumers`. */
+  beforeRecords: (() => Promise<void>) | null = null;
   private readonly waiting = new WaitList<WaitingErasure>();
 
   constructor(private readonly parts: ErasureRequestsParts) {}
@@ -55,6 +58,7 @@ export class ErasureRequests implements ErasureApi {
     const keys = checkedKeys(request);
     const answerAt = clock.now() + ERASURE_WAIT_MS;
     this.admit();
+    if (isReserved(keys.bytes.toString())) await this.beforeRecords?.();
     const order = await pairs.whenComplete(() =>
       newOrder(keys, log.pairs.index, log.localLog.logNumberAt(log.pairs.indexedTo), request.to),
     );

@@ -1,15 +1,16 @@
 /** Turns a user's request into an order. */
 import type { ErasureRequest } from '../../api';
-import { mayCover, type ErasureOrder } from '../../entry/order';
+import type { ErasureOrder } from '../../entry/order';
 import { keyTextOf } from '../../entry/payload';
 import { KEPT_RECORDS_MAX } from '../../limits/erasure';
-import { CONSUMERS_PREFIX, isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
+import { isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { isEntryNumber } from '../messages/LogMessage';
 import type { PairIndex } from '../pairs/PairIndex';
 import { wrongArgument } from '../pushes/checkPush';
 import { checkObject } from '../requests/checkRead';
 import { keyFilterOf, type KeyFilter } from '../requests/keyFilter';
+import { checkErasable } from '../../shared/erasure';
 
 const NOTHING_ERASED = 'nothing was erased';
 
@@ -18,6 +19,7 @@ export function checkedKeys(request: ErasureRequest): KeyFilter {
   checkObject(request);
   const keys = keyFilterOf(request);
   if (keys === null) throw badArgument('an erasure needs a key, or a keyPrefix that is not empty');
+  checkErasable(keys.bytes.toString());
   if (request.to !== undefined && !isEntryNumber(request.to))
     throw wrongArgument('to must be the index of a log', request.to);
   return keys;
@@ -39,9 +41,7 @@ export function newOrder(keys: KeyFilter, pairs: PairIndex, last: number, to = l
       outcome: NOTHING_ERASED,
       advice: 'info shows the last index',
     });
-  const all = { key, isPrefix, after: 0, to, keepsPuts: false, keptLogs: [], keptPrefixes: [] };
-  const order: ErasureOrder =
-    isReserved(key) && mayCover(all, CONSUMERS_PREFIX) ? { ...all, keepsAppends: true } : all;
+  const order = { key, isPrefix, after: 0, to, keepsPuts: false, keptLogs: [], keptPrefixes: [] };
   const text = keyTextOf(bytes);
   if (!isPrefix) {
     const put = pairs.get(text)?.logNumber ?? Infinity;

@@ -3,8 +3,8 @@ import type { KeyOptions } from '../../api';
 import { toLogEntry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
 import { isReserved } from '../../shared/consumers/records';
-import type { Erased } from '../../shared/contract';
-import { untilErased } from '../../shared/erasure';
+import type { Erased, LogEntry } from '../../shared/contract';
+import { checkErasable, untilErased } from '../../shared/erasure';
 import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { grouped } from '../../system/ProgressLine';
 import { escapeControls } from '../../text/escapeControls';
@@ -18,7 +18,12 @@ interface EraseWords {
   readonly yes: boolean;
 }
 
-export const erase: Command<EraseWords, KeyOptions & Erased> = {
+interface EraseResult extends KeyOptions, Erased {
+  /** Set if no log that can be read has such a key, as after a typing error. */
+  readonly matchesNoLog?: true;
+}
+
+export const erase: Command<EraseWords, EraseResult> = {
   name: 'erase',
   usage: 'erase KEY --yes',
   summary: 'permanently erase the values of this key’s logs, or with --prefix P of many keys',
@@ -30,10 +35,16 @@ export const erase: Command<EraseWords, KeyOptions & Erased> = {
   run: async ({ node }, { keys, yes }) => {
     const { index: to } = await node.transactions.check({ conditions: [] });
     if (!yes) throw await eraseQuestion(node, keys, to);
-    return { ...keys, ...(await untilErased(() => node.erasures.erase({ ...keys, to }))) };
+    const { done } = await logsOf(node, keys, to).next();
+    const erased = await untilErased(() => node.erasures.erase({ ...keys, to }));
+    return { ...keys, ...erased, ...(done === true && { matchesNoLog: true }) };
   },
   render: (result) => `the values of ${subjectOf(result)} are erased, up to log ${result.to}`,
-  caveats: ({ key, notDone }) => [...notDone.map(describeErasing), ...oneKeyNote(key)],
+  caveats: (result) => [
+    ...result.notDone.map(describeErasing),
+    ...noLogNote(result),
+    ...oneKeyNote(result.key),
+  ],
   status: ({ notDone }) => (notDone.length > 0 ? INCOMPLETE_STATUS : 0),
 };
 
@@ -51,6 +62,7 @@ export function eraseWords(texts: readonly string[], isPrefix: boolean, yes: boo
   const [text = ''] = texts;
   if (text === '' || texts.length > 1) throw oneKeyNeeded();
   keyBytes(text);
+  checkErasable(text);
   return { keys: isPrefix ? { keyPrefix: text } : { key: text }, yes };
 }
 
@@ -64,6 +76,10 @@ function subjectOf({ key, keyPrefix }: KeyOptions): string {
   return escapeControls(`the ${key === undefined ? 'prefix' : 'key'} ${JSON.stringify(key ?? keyPrefix)}`);
 }
 
+function noLogNote(result: EraseResult): string[] {
+  return result.matchesNoLog ? [`no untrimmed log has ${subjectOf(result)}: check its spelling`] : [];
+}
+
 /** A user who has forgotten --prefix would believe that a person is erased. */
 function oneKeyNote(key = ''): string[] {
   return /[/*]$/.test(key) ? ['this is only one key: for all that begin with a text, use --prefix'] : [];
@@ -73,7 +89,9 @@ function oneKeyNote(key = ''): string[] {
 async function eraseQuestion(node: CommandNode, keys: KeyOptions, to: number): Promise<RequestError> {
   const isRefusedForPairs = keys.keyPrefix !== undefined && !isReserved(keys.keyPrefix);
   const kept = new Set(await pairIndexes(node, keys, !isRefusedForPairs));
-  const count = await countValues(node, keys, to, isRefusedForPairs ? new Set() : kept);
+  let count = 0;
+  for await (const { index, kv, erased } of logsOf(node, keys, to))
+    if (kv !== 'delete' && !erased && (isRefusedForPairs || !kept.has(index))) count++;
   const logs = count === 1 ? 'the value of 1 log' : `the values of ${grouped(count)} logs`;
   const cause = [`this would permanently erase ${logs} of ${subjectOf(keys)}, on every node`];
   if (kept.size > 0) cause.push(isRefusedForPairs ? 'but the prefix has pairs' : 'present pairs would stay');
@@ -99,23 +117,15 @@ async function pairIndexes({ pairs }: CommandNode, keys: KeyOptions, needsAll: b
   }
 }
 
-/** Counts the selected logs that have a value, except those with an index in `kept`. */
-async function countValues(
-  node: CommandNode,
-  keys: KeyOptions,
-  to: number,
-  kept: Set<number>,
-): Promise<number> {
-  let count = 0;
+/** The selected logs that are not trimmed, up to the index `to`. */
+async function* logsOf(node: CommandNode, keys: KeyOptions, to: number): AsyncGenerator<LogEntry, void> {
   for (let from = 1; from <= to;)
     try {
       const page = await node.storedLogs.page({ ...keys, from });
-      for (const { index, kv, erased } of 'logs' in page ? page.logs : page.entries.map(toLogEntry))
-        if (index <= to && kv !== 'delete' && !erased && !kept.has(index)) count++;
+      yield* ('logs' in page ? page.logs : page.entries.map(toLogEntry)).filter(({ index }) => index <= to);
       from = page.upToDate ? Infinity : page.next;
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError) || thrown.floor < from) throw thrown;
       from = thrown.floor + 1;
     }
-  return count;
 }

@@ -272,6 +272,11 @@ export function isRecordKey(key: string): boolean {
   return key.startsWith(EVENTS_PREFIX) || parseRecordKey(key) !== null;
 }
 
+/** Whether all keys with this beginning are of records that may have a handler's error text. */
+export function hasErrorText(key: string): boolean {
+  return key.startsWith(EVENTS_PREFIX) || (key.startsWith(CONSUMERS_PREFIX) && /^[^#]*#failing\//.test(key));
+}
+
 export function formatRecord(record: object): string {
   return JSON.stringify({ version: 1, ...record });
 }

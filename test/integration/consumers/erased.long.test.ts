@@ -25,8 +25,8 @@ test('a stopped consumer loses its erased dead and failing events, although the 
 
   await log.erase({ keyPrefix: 'customer/7/' });
   await leader.kill();
+  await log.erase({ keyPrefix: '_mokka/events/' });
   await nodes.shows('mailer', { deadEvents: 0, failingKeys: 0, waiting: 0 });
-  await log.erase({ keyPrefix: '_mokka/' });
   const { logs } = await log.entries({ keyPrefix: '_mokka/events/' });
   expect(logs.filter(({ kv }) => kv !== 'delete')).toEqual([]);
 

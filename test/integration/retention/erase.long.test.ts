@@ -95,7 +95,7 @@ test('erase outlasts the death of its leader while a member works', async () => 
   expect(result.notDone.filter(({ state }) => state !== 'unreachable')).toEqual([]);
 });
 
-test('erase of _mokka/ removes the error texts of skipped events, and the consumer goes on', async () => {
+test('erase of _mokka/events/ removes the error texts of skipped events, and the consumer goes on', async () => {
   await start([0]);
   await using log = connectTo({ endpoints: [operator.cluster.directoryOf(0)], isLocal: true }, {});
   await log.appendMany(['dead', 'failing'].map((key) => ({ key: `customer/${key}`, value: SECRET })));
@@ -115,7 +115,7 @@ test('erase of _mokka/ removes the error texts of skipped events, and the consum
   await skipFailingEvents(log, 'c');
   await operator.type(0, 'erase', '--prefix', 'customer/', '--yes');
   expect(isOnDisk(0)).toBe(true);
-  expect(await operator.type(0, 'erase', '--prefix', '_mokka/', '--yes')).toContain('are erased');
+  expect(await operator.type(0, 'erase', '--prefix', '_mokka/events/', '--yes')).toContain('are erased');
   expect(isOnDisk(0)).toBe(false);
   await consumer.handled((await log.append('customer/failing', 'later')).index);
   expect(JSON.stringify(await listConsumers(log, { name: 'c' }))).not.toContain(SECRET);

@@ -62,19 +62,28 @@ test('a key keeps its present pair, and loses the appends after its put too', ()
 
 test('a prefix reaches the records only if it names them, and then spares the present ones', () =>
   story(1, (scenario) => {
-    write(scenario, '_mokka/r', 'old', 'put');
-    write(scenario, '_mokka/r', 'present', 'put');
+    write(scenario, '_mokka/events/r', 'old', 'put');
+    write(scenario, '_mokka/events/r', 'present', 'put');
     write(scenario, '_mine', 'secret');
     expect(scenario.erase(0, { keyPrefix: '_m' })).toEqual({ to: 3, notDone: [] });
-    expect(logsAt(scenario, 0, { key: '_mokka/r' })).toEqual(['_mokka/r=old', '_mokka/r=present']);
-    scenario.erase(0, { keyPrefix: '_mokka/' });
-    expect(logsAt(scenario, 0, { key: '_mokka/r' })).toEqual(['_mokka/r=erased', '_mokka/r=present']);
+    expect(logsAt(scenario, 0, { key: '_mokka/events/r' })).toEqual([
+      '_mokka/events/r=old',
+      '_mokka/events/r=present',
+    ]);
+    scenario.erase(0, { keyPrefix: '_mokka/events/' });
+    expect(logsAt(scenario, 0, { key: '_mokka/events/r' })).toEqual([
+      '_mokka/events/r=erased',
+      '_mokka/events/r=present',
+    ]);
   }));
 
 test.each([
   [{}, 'BAD_ARGUMENT'],
   [{ keyPrefix: '' }, 'BAD_ARGUMENT'],
   [{ key: 'a', keyPrefix: 'a' }, 'BAD_ARGUMENT'],
+  [{ keyPrefix: '_mokka/' }, 'BAD_ARGUMENT'],
+  [{ key: '_mokka/consumers/c#progress' }, 'BAD_ARGUMENT'],
+  [{ keyPrefix: '_mokka/consumers/c#marks#failing/' }, 'BAD_ARGUMENT'],
   [{ key: 'a', to: -1 }, 'BAD_ARGUMENT'],
   [{ key: 'a'.repeat(5000) }, 'TOO_LARGE'],
   [{ key: 'key', to: 2 }, 'NOT_FOUND'],

@@ -53,9 +53,9 @@ describe.each([
   });
 
   test('without --yes says that a prefix has pairs, but spares those under _mokka/', async () => {
-    for (const key of ['a/3', '_mokka/x', '_mokka/x']) await node.log.kv().put(key, 'v');
+    for (const key of ['a/3', '_mokka/events/x', '_mokka/events/x']) await node.log.kv().put(key, 'v');
     expect(await run('erase --prefix a/')).toMatch(/4 logs.*the prefix has pairs.*kv delete --prefix/);
-    expect(await run('erase --prefix _mokka/')).toMatch(/ 1 log .*present pairs would stay/);
+    expect(await run('erase --prefix _mokka/events/')).toMatch(/ 1 log .*present pairs would stay/);
     expect(await run('erase --prefix _')).toMatch(/ 0 logs .*every node; nothing was done/);
   });
 
@@ -67,6 +67,7 @@ describe.each([
     'erase --prefix= --yes',
     'erase --prefix --yes',
     'erase a/1 --yes --force',
+    'erase --prefix _mokka/ --yes',
   ])('refuses %j', async (line) => {
     expect(await run(line)).toContain('BAD_ARGUMENT');
     expect(await erasedIndexes()).toEqual([]);
@@ -89,6 +90,21 @@ test('erase takes a key with quotes, and one that looks like --yes without confi
 
 test('erase of a key that looks like a prefix advises --prefix', async () => {
   expect((await shell('erase', 'a/', '--yes')).stderr).toContain('use --prefix');
+});
+
+test('erase of a prefix that no log has says so', async () => {
+  expect((await shell('erase', '--prefix', 'b/', '--yes')).stderr).toContain(
+    'no untrimmed log has the prefix "b/"',
+  );
+  expect((await shell('erase', '--prefix', 'a/', '--yes')).stderr).toBeUndefined();
+});
+
+test('erase takes the prefix of the error texts of release 0.8.0', async () => {
+  const key = '_mokka/consumers/c#failing/1';
+  await node.log.kv().put(key, 'secret');
+  await node.log.kv().delete(key);
+  await node.log.erase({ keyPrefix: '_mokka/consumers/c#failing/' });
+  expect(await node.log.get(6)).toMatchObject({ erased: true });
 });
 
 test('erase that is interrupted says that it may be committed', async () => {

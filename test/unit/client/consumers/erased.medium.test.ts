@@ -23,7 +23,7 @@ async function erase(key: string, to?: number): Promise<void> {
   await pass(500);
 }
 
-const eraseRecords = () => awaited(node.mokka.served.erasures.erase({ keyPrefix: '_mokka/' }));
+const eraseRecords = () => awaited(node.mokka.served.erasures.erase({ keyPrefix: '_mokka/events/' }));
 
 function throwing(thrown: Error): () => never {
   return () => {
@@ -265,15 +265,18 @@ describe('an erasure of the records', () => {
     expect(await node.status()).toMatchObject({ fault: null, failing: [{ error: containing('about b1') }] });
   });
 
-  test('spares the marks, so a commit that no save covers is not repeated', async () => {
-    const instance = await node.start({ keyPrefix: 'a' }, (_, { tx }) => tx.append('out', 'once'));
-    node.onSave = never;
+  test('right after that of a dead event waits until its record is deleted', async () => {
     await node.append('a1');
-    await pass(100);
-    await eraseRecords();
-    await node.crashWith(instance);
-    const { runs } = await node.start({ keyPrefix: 'a' });
+    await (await node.start({}, throwing(new GiveUp('about a1')))).stop();
+    const { erasures } = node.mokka.served;
+    const search = jest.spyOn(LeaderConsumers.prototype, 'erased').mockReturnValue();
+    await awaited(erasures.erase({ key: 'a' }));
+    await expect(eraseRecords()).rejects.toMatchObject({ code: 'BUSY', message: containing('still has') });
+    search.mockRestore();
+    const erased = erasures.erase({ keyPrefix: '_mokka/events/' });
     await pass(1000);
-    expect([runs, await node.values('out')]).toEqual([[], ['once']]);
+    await awaited(erasures.erase({ key: 'a', to: 2 }));
+    await awaited(erased);
+    expect((await node.values('_mokka/events/')).join('')).toBe('');
   });
 });
