@@ -78,7 +78,7 @@ export class NodeConsumers implements ConsumerApi {
     this.guard = new ConsumerGuard(node);
     this.scan = new WaitingScan(node.reads);
     node.onErased((order) => this.scan.erased(order));
-    node.erasures.beforeRecords = () => untilRecordsAreDeleted(node);
+    node.beforeErasingRecords(() => untilRecordsAreDeleted(node));
     this.counts = new EventCounts(node.reads);
     this.requests = new WorkRequests(node);
     this.changes = new ConsumerChanges(node, () => this.requests.sweep());

@@ -271,7 +271,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
       areDisksFull: () => this.keptLogs.areDisksFull,
       identity: () => this.replicatedLog.localLog.identity,
       onErased: (listener) => this.erasure.listeners.push(listener),
-      erasures: this.erasure.requests,
+      beforeErasingRecords: (wait) => (this.erasure.requests.beforeRecords = wait),
       logApi: this.logApi,
       renewals: this.renewalRequests,
       calls: this.leaderCalls,

@@ -1,7 +1,6 @@
 import type { Erased } from './contract';
 import { withoutOutcome } from './errorParts';
-import { RequestError, badArgument } from './requestErrors';
-import { EVENTS_PREFIX, hasErrorText, isReserved, RESERVED_PREFIX } from './consumers/records';
+import { RequestError } from './requestErrors';
 
 /**
  * Orders an erasure, and repeats the request while a member is `working`. Each request must have the same
@@ -20,20 +19,4 @@ export async function untilErased(request: () => Promise<Erased>, signal?: Abort
     const advice = 'the members go on by themselves, and status names those that are not done';
     throw new RequestError('UNKNOWN_OUTCOME', { ...withoutOutcome(cause.parts), outcome, advice }, { cause });
   }
-}
-
-/**
- * Of the records of consumers, only those with error texts may be erased. Without its marks a consumer could
- * commit twice, and without its old progress a restore to an earlier point would lose it.
- *
- * @param key a key or a prefix
- * @throws RequestError BAD_ARGUMENT
- */
-export function checkErasable(key: string): void {
-  if (!isReserved(key) || hasErrorText(key)) return;
-  throw badArgument({
-    cause: `consumers need the old records under ${RESERVED_PREFIX}`,
-    outcome: 'nothing was erased',
-    advice: `for their error texts, erase the prefix ${EVENTS_PREFIX}`,
-  });
 }

@@ -1,11 +1,4 @@
-import {
-  entryPairWrite,
-  hasKeyPrefix,
-  isErased,
-  isPutAt,
-  isReservedLog,
-  type Entry,
-} from '../../entry/Entry';
+import { entryPairWrite, hasKeyPrefix, isErased, isReservedLog, type Entry } from '../../entry/Entry';
 import { KEY_STEP_BYTES } from '../../limits/reads';
 import { IDLE_LOGS_MAX } from '../../limits/work';
 import type { ConsumerNode } from '../../mokka/requests/ConsumerNode';
@@ -15,6 +8,7 @@ import { unusableRecord } from '../records/workErrors';
 import { nameOf, type Backlog } from './Backlog';
 import { bytesOf, type BehindKey } from './BehindKey';
 import { ownerOf } from './Revivals';
+import { isErasedEvent } from '../records/erasedRecords';
 
 /** The logs that one step of a scan reads, and the single logs that one turn reads: under a millisecond. */
 const STEP_LOGS = 256;
@@ -173,8 +167,4 @@ export function stepOfPrefix(reads: PrefixedLogs, prefix: Buffer, from: number):
 /** Whether a log is for handlers: a plain append that this package has not made, and that is not erased. */
 export function isEvent(entry: Entry): boolean {
   return entryPairWrite(entry) === null && !isReservedLog(entry) && !isErased(entry);
-}
-
-export function isErasedEvent(entry: Entry): boolean {
-  return isErased(entry) && !isPutAt(entry.bytes, 0) && !isReservedLog(entry);
 }

@@ -13,11 +13,12 @@ import { SKIPPED_MAX } from '../../shared/consumers/recordLimits';
 import { TRANSACTION_LOGS_MAX } from '../../shared/limits';
 import { ForbiddenKeyError, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { nameOf } from '../backlog/Backlog';
-import { isErasedEvent, isEvent } from '../backlog/EventReads';
+import { isEvent } from '../backlog/EventReads';
 import { FirstEvents } from '../status/EventCounts';
 import { isWithin } from '../status/listEvents';
 import type { Change } from './Change';
 import { keyHashOf } from '../../shared/consumers/keyHash';
+import { isErasedEvent } from '../records/erasedRecords';
 
 const NONE: Skipped = { skipped: [], entry: null, lost: null };
 

@@ -1,4 +1,5 @@
 /** Finds the erased events in the saved records of consumers. Any node can do that. */
+import { isErased, isPutAt, isReservedLog, type Entry } from '../../entry/Entry';
 import { mayCover, type OrderReach } from '../../entry/order';
 import type { ConsumerNode } from '../../mokka/requests/ConsumerNode';
 import { theConsumer } from '../../shared/consumers/consumerWords';
@@ -6,7 +7,6 @@ import { CONSUMERS_PREFIX } from '../../shared/consumers/records';
 import type { SavedConsumer } from '../../shared/consumers/SavedConsumer';
 import { ERASURE_WAIT_MS } from '../../shared/limits';
 import { RequestError } from '../../shared/requestErrors';
-import { isErasedEvent } from '../backlog/EventReads';
 import { EventRecords } from './EventRecords';
 import { readConsumers } from './readConsumers';
 
@@ -15,6 +15,10 @@ export const READS_A_TURN = 16;
 
 /** The pause between two looks at a consumer's records, ms. The leader deletes thousands in that time. */
 const LOOK_AGAIN_MS = 100;
+
+export function isErasedEvent(entry: Entry): boolean {
+  return isErased(entry) && !isPutAt(entry.bytes, 0) && !isReservedLog(entry);
+}
 
 /** Stands for every order that a node has committed. */
 export function allOrdersOf(node: ConsumerNode): OrderReach {

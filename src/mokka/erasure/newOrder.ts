@@ -3,14 +3,13 @@ import type { ErasureRequest } from '../../api';
 import type { ErasureOrder } from '../../entry/order';
 import { keyTextOf } from '../../entry/payload';
 import { KEPT_RECORDS_MAX } from '../../limits/erasure';
-import { isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
+import { checkErasable, isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { isEntryNumber } from '../messages/LogMessage';
 import type { PairIndex } from '../pairs/PairIndex';
 import { wrongArgument } from '../pushes/checkPush';
 import { checkObject } from '../requests/checkRead';
 import { keyFilterOf, type KeyFilter } from '../requests/keyFilter';
-import { checkErasable } from '../../shared/erasure';
 
 const NOTHING_ERASED = 'nothing was erased';
 

@@ -1,5 +1,4 @@
 import type { PushApi, RenewalApi, TransactionApi } from '../../api';
-import type { ErasureRequests } from '../erasure/ErasureRequests';
 import type { GuardedNode } from './KeptLogs';
 import type { LeaderCalls } from './LeaderCalls';
 import type { NodeReads } from './NodeReads';
@@ -13,7 +12,8 @@ export interface ConsumerNode extends GuardedNode {
   readonly onErased: (listener: (order: ErasureOrder) => void) => void;
   /** No log after this one is erased. */
   readonly erasedTo: () => number;
-  readonly erasures: Pick<ErasureRequests, 'beforeRecords'>;
+  /** Sets what an erasure of records waits for. */
+  readonly beforeErasingRecords: (wait: () => Promise<void>) => void;
   readonly logApi: PushApi & TransactionApi;
   readonly renewals: RenewalApi;
   readonly calls: Pick<LeaderCalls, 'call' | 'newService'>;

@@ -2,9 +2,9 @@
 import type { KeyOptions } from '../../api';
 import { toLogEntry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';
-import { isReserved } from '../../shared/consumers/records';
+import { checkErasable, isReserved } from '../../shared/consumers/records';
 import type { Erased, LogEntry } from '../../shared/contract';
-import { checkErasable, untilErased } from '../../shared/erasure';
+import { untilErased } from '../../shared/erasure';
 import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { grouped } from '../../system/ProgressLine';
 import { escapeControls } from '../../text/escapeControls';

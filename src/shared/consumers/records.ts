@@ -6,6 +6,7 @@ import { parse, flag, listOf, objectOf, optional, recordOf, text, whole, type Sh
 import type { KeyOptions, LogEntry, NodePair } from '../contract';
 import { KEY_BYTES_MAX } from '../limits';
 import { NAME_LENGTH_MAX, RECORD_LENGTH_MAX, RECORD_NUMBER_MAX, RECORD_PARTS_MAX } from './recordLimits';
+import { badArgument } from '../requestErrors';
 
 /** The keys of this package. No handler gets one. */
 export const RESERVED_PREFIX = '_mokka/';
@@ -272,9 +273,21 @@ export function isRecordKey(key: string): boolean {
   return key.startsWith(EVENTS_PREFIX) || parseRecordKey(key) !== null;
 }
 
-/** Whether all keys with this beginning are of records that may have a handler's error text. */
-export function hasErrorText(key: string): boolean {
-  return key.startsWith(EVENTS_PREFIX) || (key.startsWith(CONSUMERS_PREFIX) && /^[^#]*#failing\//.test(key));
+/**
+ * Of the records of consumers, only those with error texts may be erased. Without its marks a consumer could
+ * commit twice, and without its old progress a restore to an earlier point would lose it.
+ *
+ * @param key a key or a prefix
+ * @throws RequestError BAD_ARGUMENT
+ */
+export function checkErasable(key: string): void {
+  const isFailing = key.startsWith(CONSUMERS_PREFIX) && /^[^#]*#failing\//.test(key);
+  if (!isReserved(key) || key.startsWith(EVENTS_PREFIX) || isFailing) return;
+  throw badArgument({
+    cause: `consumers need the old records under ${RESERVED_PREFIX}`,
+    outcome: 'nothing was erased',
+    advice: `for their error texts, erase the prefix ${EVENTS_PREFIX}`,
+  });
 }
 
 export function formatRecord(record: object): string {
