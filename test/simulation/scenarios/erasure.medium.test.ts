@@ -2,7 +2,9 @@ import type { LogEntry } from '../../../src/entry/Entry';
 import { ERASURES_WAITING_MAX } from '../../../src/limits/erasure';
 import { ERASURE_RETRY_MS } from '../../../src/mokka/erasure/Eraser';
 import type { PairWrite } from '../../../src/entry/payload';
-import { storeWith } from '../plants/inside';
+import { ERASURE_LEVEL, type ErasureStep } from '../../../src/storage/LogStore';
+import { orderOf } from '../../support/storage/erasureFixture';
+import { localLogOf, storeWith } from '../plants/inside';
 import { story, type Scenario } from './Scenario';
 import { expectDone, holdErasure, ONE_FILE } from './stories/erasure';
 import { present } from '../../support/present';
@@ -26,6 +28,22 @@ function erasingAt(scenario: Scenario, node: number): unknown {
   return scenario.call(node, async (mokka) =>
     (await mokka.getDb().getState().getStatus()).map(({ erasing = null }) => erasing),
   );
+}
+
+const mokkaAt = ({ cluster }: Scenario, node: number) => present(cluster.processAt(node)).mokka;
+
+/** Erases at a lone node whose steps have other results. Returns the pauses between them, in whole ms. */
+function pausesOf(scenario: Scenario, step: () => ErasureStep, ms: number): number[] {
+  const { cluster } = scenario;
+  const times: number[] = [];
+  scenario.push(scenario.leader());
+  cluster.machine(0).disk.erasure.step = () => {
+    times.push(cluster.now);
+    return step();
+  };
+  scenario.erase(0, { key: 'key' });
+  scenario.wait(ms);
+  return times.slice(1).map((time, at) => Math.round((time - present(times[at])) / 1000));
 }
 
 test('a prefix is refused while it has a pair, and then loses all values but later ones', () =>
@@ -188,6 +206,7 @@ test('a member without room for a rewrite is blocked, says why, and goes on when
       };
       scenario.push(leader);
       leaveFree(110_000);
+      const warn = jest.spyOn(mokkaAt(scenario, full)['erasure'].eraser['parts'].logger, 'warn');
       expect(scenario.erase(leader, { key: 'key' })).toEqual({
         to: 1,
         notDone: [{ node: full, state: 'blocked' }],
@@ -199,6 +218,7 @@ test('a member without room for a rewrite is blocked, says why, and goes on when
       scenario.wait(ERASURE_RETRY_MS + 500);
       expect(erasingAt(scenario, leader)).toEqual([null, null, null]);
       expect(scenario.info(full).problem).toBeNull();
+      expect(warn.mock.calls).toContainEqual([{ event: 'erasure_waits' }, expect.any(String)]);
     },
     ONE_FILE,
   ));
@@ -254,4 +274,149 @@ test('a node refuses more erasures than may wait', () =>
       ...keys.slice(1).map(() => ({ status: 'fulfilled' })),
       { reason: { code: 'BUSY' } },
     ]);
+  }));
+
+test('an erasure whose order never reaches the leader ends with UNKNOWN_OUTCOME', () =>
+  story(3, (scenario) => {
+    const [node = 0] = scenario.followers();
+    scenario.push(node);
+    scenario.intercept((_from, _to, words) => (words.startsWith('erase') ? [] : null));
+    expect(scenario.erase(node, { key: 'key' })).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+  }));
+
+test('an order that is never committed is not confirmed, and hides nothing once it is replaced', () =>
+  story(3, (scenario) => {
+    const leader = scenario.leader();
+    const others = scenario.followers();
+    write(scenario, 'a', 'kept');
+    const log = localLogOf(mokkaAt(scenario, leader));
+    const { lastIndex } = log;
+    scenario.intercept((from) => (from === leader && log.lastIndex > lastIndex ? [] : null));
+    expect(scenario.erase(leader, { key: 'a' })).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+    scenario.leader(others);
+    scenario.intercept(() => null);
+    write(scenario, 'b', 'later');
+    expect(logsAt(scenario, leader)).toEqual(['a=kept', 'b=later']);
+  }));
+
+test('a node that stops answers its waiting erasure', () =>
+  story(1, (scenario) => {
+    scenario.push(scenario.leader());
+    holdErasure(scenario, 0);
+    const { cluster } = scenario;
+    const answers: unknown[] = [];
+    cluster.checks.erasures.requested({ key: 'key' });
+    cluster.processAt(0)?.handle(() => {
+      void mokkaAt(scenario, 0)
+        .served.erasures.erase({ key: 'key' })
+        .then((erased) => answers.push(erased));
+    });
+    scenario.wait(500);
+    cluster.stop(0, () => undefined);
+    scenario.wait(2000);
+    expect(answers).toEqual([{ to: 1, notDone: [{ node: 0, state: 'working' }] }]);
+  }));
+
+test('a leader appends no order for logs that it does not have', () =>
+  story(1, (scenario) => {
+    scenario.push(scenario.leader());
+    scenario.erase(0, { key: 'key' });
+    const { committed } = scenario;
+    const order = orderOf('key', { to: 2 });
+    const { requests } = mokkaAt(scenario, 0)['erasure'];
+    scenario.cluster.processAt(0)?.handle(() => requests.receive({ order, after: 0 }));
+    scenario.push(0);
+    expect(scenario.committed).toBe(committed + 1);
+  }));
+
+test('a node that restarts before its rewrite still hides the value', () =>
+  story(
+    1,
+    (scenario) => {
+      write(scenario, 'a', 'secret');
+      holdErasure(scenario, 0);
+      scenario.erase(0, { key: 'a' });
+      scenario.crash(0);
+      scenario.start(0);
+      holdErasure(scenario, 0);
+      scenario.leader();
+      expect(logsAt(scenario, 0)).toEqual(['a=erased']);
+      expect(scenario.cluster.machine(0).disk.erasure.isDue).toBe(true);
+    },
+    ONE_FILE,
+  ));
+
+test('a node that waits for its disk looks half as often each time, and at least every 64 ms', () =>
+  story(1, (scenario) => {
+    const pauses = pausesOf(scenario, () => 'wait', 0);
+    expect([pauses.slice(0, 7), Math.max(...pauses)]).toEqual([[2, 2, 4, 8, 16, 32, 64], 64]);
+  }));
+
+test('a node whose erasure fails tries again only after a pause', () =>
+  story(1, (scenario) => {
+    expect(pausesOf(scenario, () => 'failed', ERASURE_RETRY_MS + 100)).toEqual([
+      ERASURE_RETRY_MS,
+      ERASURE_RETRY_MS,
+    ]);
+  }));
+
+test('a long erasure works in turns of 1 ms, and pauses after one only if entries were appended', () =>
+  story(1, (scenario) => {
+    let steps = 0;
+    const step = (): ErasureStep => {
+      present(scenario.cluster.processAt(0))['localTime'] += 1000;
+      return ++steps < 4 ? 'worked' : 'failed';
+    };
+    expect(pausesOf(scenario, step, 0).slice(0, 3)).toEqual([3, 1, 1]);
+  }));
+
+test('a quiet node carries out an order at once, without waiting for a later write', () =>
+  story(1, (scenario) => {
+    scenario.push(scenario.leader());
+    scenario.erase(0, { key: 'none' });
+    const begun = scenario.cluster.now;
+    expect(scenario.erase(0, { key: 'key' })).toEqual({ to: 1, notDone: [] });
+    expect(scenario.cluster.now - begun).toBeLessThan(50_000);
+  }));
+
+test('a read of pairs that an erasure overtakes returns the new value', () =>
+  story(1, (scenario) => {
+    write(scenario, 'a', 'old', 'put');
+    const { pairs } = mokkaAt(scenario, 0)['erasure']['parts'].reads;
+    const turn = Promise.withResolvers<void>();
+    // The read finds the put, and must give way before it reads the value.
+    const pairsAt = pairs['pairsAt'].bind(pairs);
+    pairs['pairsAt'] = (locations) => turn.promise.then(() => pairsAt(locations));
+    const reads: Promise<unknown>[] = [];
+    scenario.cluster.processAt(0)?.handle(() => reads.push(pairs.getMany(['a'])));
+    write(scenario, 'a', 'new', 'put');
+    scenario.erase(0, { key: 'a' });
+    const read = scenario.call(0, async () => {
+      turn.resolve();
+      return reads[0];
+    });
+    expect(read).toMatchObject({ results: [{ value: 'new' }] });
+  }));
+
+test('a repeated request is not confirmed by an equal order that is not committed', () =>
+  story(3, (scenario) => {
+    const leader = scenario.leader();
+    scenario.push(leader);
+    scenario.erase(leader, { key: 'none' });
+    scenario.reportLate(60_000, scenario.followers());
+    for (let count = 0; count < 2; count++)
+      expect(scenario.erase(leader, { key: 'key' })).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
+  }));
+
+test('a follower that gets an order before the heartbeat with its level saves that level first', () =>
+  story(3, (scenario) => {
+    const leader = scenario.leader();
+    const [late = 0] = scenario.followers();
+    scenario.push(leader);
+    const levelAt = (node: number): number => scenario.cluster.machine(node).disk.level;
+    const isLost = (to: number, words: string) =>
+      to === late && levelAt(leader) === ERASURE_LEVEL && !words.startsWith('append');
+    scenario.intercept((_from, to, words) => (isLost(to, words) ? [] : null));
+    scenario.erase(leader, { key: 'key' });
+    expect(levelAt(late)).toBe(ERASURE_LEVEL);
   }));

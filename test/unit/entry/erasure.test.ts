@@ -16,9 +16,10 @@ import { framedBytes } from '../../../src/entry/entryFrames';
 import { decodeOrder, encodeOrder } from '../../../src/entry/order';
 import { OrderSet } from '../../../src/entry/OrderSet';
 import { encodePayload } from '../../../src/entry/payload';
+import { KnownOrders } from '../../../src/mokka/log/KnownOrders';
 import { MalformedEntryError } from '../../../src/shared/errors';
 import { errorOf } from '../../../src/system/systemErrors';
-import { orderOf } from '../../support/storage/erasureFixture';
+import { orderAfter, orderOf } from '../../support/storage/erasureFixture';
 import { buildLog, logs, type EntrySpec } from '../../support/storage/logFixture';
 import { present } from '../../support/present';
 
@@ -116,4 +117,16 @@ test('an order with a field of a later release is malformed', () => {
   const json = encodeOrder(orderOf('key')).toString();
   expect(decodeOrder(Buffer.from(json))).toEqual(orderOf('key'));
   expect(() => decodeOrder(Buffer.from(json.replace('{', '{"more":1,')))).toThrow(MalformedEntryError);
+});
+
+test('an order hides its values from its commit until it is done, whatever happens to the others', () => {
+  const entries = buildLog(['a', 'b', 'c'].map((key) => ({ term: 1, key })));
+  const orders = new KnownOrders();
+  let last = present(entries[2]);
+  for (const key of ['a', 'b', 'c']) orders.add((last = orderAfter(last, key)));
+  const hidden = () => entries.map((entry) => orders.hide(entry, () => null) !== entry);
+  orders.commitTo(5);
+  expect(hidden()).toEqual([true, true, false]);
+  orders.done(4);
+  expect(hidden()).toEqual([false, true, false]);
 });

@@ -1,3 +1,4 @@
+import { ConsumerGuard } from '../../../src/consumers/ConsumerGuard';
 import { PrefixRules } from '../../../src/mokka/PrefixRules';
 import { DAY_MS, RETAIN_PARTS_A_POLL } from '../../../src/mokka/Retention';
 import { formatDead, eventKeysOf } from '../../../src/shared/consumers/eventRecords';
@@ -143,6 +144,14 @@ test('a rule waits only for consumers whose prefix overlaps, and each node names
   await cluster.pass(1000);
   expect(cluster.erased).toEqual(['a/x1', 'b/1', 'a/x2']);
   expect(await statusLines()).toEqual([undefined, undefined, undefined]);
+});
+
+test('a rule erases nothing while the consumers cannot be read', async () => {
+  const firsts = jest.spyOn(ConsumerGuard.prototype, 'firstsKeptOf').mockResolvedValue(null);
+  await cluster.start({ a: MONTH });
+  await cluster.append('a1');
+  await cluster.restartAfter(31 * DAY_MS);
+  expect([cluster.orders, firsts.mock.calls.length > 0]).toEqual([[], true]);
 });
 
 test('a rule waits at a dead event', async () => {

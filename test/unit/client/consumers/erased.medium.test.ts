@@ -87,6 +87,22 @@ test('the later events of a stopped consumer’s failing key stay when its first
   expect((await node.start()).runs).toEqual(['a2', 'a3']);
 });
 
+test('a dead event that is erased during the pass for an earlier order loses its record too', async () => {
+  await node.append('a1 b1');
+  await node.start({}, throwing(new GiveUp('no such mailbox')));
+  await pass(500);
+  const held = Promise.withResolvers<void>();
+  const passes = ErasedEvents.prototype as unknown as { pass(to: number): Promise<void> };
+  const passing = jest.spyOn(passes, 'pass').mockReturnValueOnce(held.promise);
+  await erase('a');
+  await erase('b');
+  expect(passing).toHaveBeenCalledTimes(1);
+  passing.mockRestore();
+  held.resolve();
+  await pass(500);
+  expect(await node.eventRecords()).toEqual([]);
+});
+
 test('an erased event that waits behind a failing one is left out', async () => {
   await node.append('a1 b1 c1');
   let isDown = true;

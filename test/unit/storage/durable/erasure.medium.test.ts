@@ -55,6 +55,13 @@ function work({ erasure }: DurableLogStore, disk: Disk, each: () => void = () =>
   return 'worked';
 }
 
+function beginRewrite({ erasure }: DurableLogStore, disk: CrashingDisk): void {
+  while (!disk.allNames().includes(REWRITE_NAME)) {
+    expect([erasure.isDue, erasure.step() === 'failed']).toEqual([true, false]);
+    disk.endLater();
+  }
+}
+
 function expectErased(store: DurableLogStore, entries: readonly Entry[]): void {
   const held = entries.slice(store.floor.index);
   const read = store.read(store.floor.index + 1, Infinity, held.length);
@@ -213,3 +220,190 @@ test.each([10, 6000])(
     );
   },
 );
+
+test('a rewrite whose sync fails leaves the old file, and is done at the next try', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 40, (index) => index === 3);
+  order(store, 'none');
+  work(store, disk);
+  order(store);
+  disk.beforeLater = () => {
+    if (disk.allNames().includes(REWRITE_NAME)) throw new Error('EIO');
+  };
+  expect([work(store, disk), store.erasure.problem, tracesOn(disk, entries)]).toEqual(['failed', 'EIO', [3]]);
+  disk.beforeLater = () => undefined;
+  expect([work(store, disk), tracesOn(disk, entries)]).toEqual(['worked', []]);
+});
+
+test('an erasure on a full disk writes nothing, and leaves the store usable', () => {
+  const disk = new CrashingDisk();
+  const { store } = filled(disk, 3, () => true);
+  order(store);
+  const space = jest.spyOn(store, 'spaceOnDisk', 'get');
+  space.mockReturnValue({ freeBytes: 0, keptBytes: 0, isFreeing: false });
+  disk.isFull = () => true;
+  expect([work(store, disk), store.erasure.problem]).toEqual(['failed', 'its disk is full']);
+  space.mockRestore();
+  disk.isFull = () => false;
+  expect(work(store, disk)).toBe('worked');
+});
+
+test('after an erasure a store counts the bytes of its new files, and none of the rewrite', () => {
+  const disk = new CrashingDisk();
+  const { store } = filled(disk, 40, () => true);
+  const freed = jest.spyOn(store['storeRoom'], 'freed');
+  order(store);
+  work(store, disk);
+  expect(freed.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0)).toBe(0);
+  expect(store['parts'].segments.bytes).toBe(openOn(disk.restart(), LIMITS)['parts'].segments.bytes);
+});
+
+test('an order for one log finds it at each position of a file', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 24, () => true);
+  for (const { index } of entries) {
+    const entry = orderAfter(present(store.last), 'secret', { after: index - 1, to: index });
+    store.append([entry], entry.index);
+    work(store, disk);
+    expect(tracesOn(disk, entries)).toEqual(entries.slice(index).map((each) => each.index));
+  }
+});
+
+test('the last file is erased however full it is, and the store goes on after a restart', () => {
+  for (let count = 1; count < 13; count++) {
+    const disk = new CrashingDisk();
+    const { store, entries } = filled(disk, count, () => true);
+    order(store);
+    expect([work(store, disk), tracesOn(disk, entries)]).toEqual(['worked', []]);
+    expectErased(store, entries);
+    const after = disk.crash(() => 0);
+    const opened = openOn(after, LIMITS);
+    for (const entry of buildLog(logs(30, 1, 60), opened.last)) opened.append([entry], entry.index);
+    opened.close();
+    expectErased(openOn(after.restart(), LIMITS), entries);
+  }
+});
+
+test('a prefix loses a trimmed value that the search index of its file lacks', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 40, (index) => index === 2);
+  order(store, 'none');
+  work(store, disk);
+  store.trimTo(present(entries[2]));
+  const opened = openOn(disk.restart(), LIMITS);
+  const { indexing } = opened.prefixSearch;
+  while (indexing.work !== null) indexing.step();
+  order(opened, 'sec', true);
+  expect([work(opened, disk), tracesOn(disk, entries)]).toEqual(['worked', []]);
+});
+
+test.each([false, true])(
+  'an order that is trimmed with its file before any step leaves no value (restart: %s)',
+  (restarts) => {
+    const disk = new CrashingDisk();
+    const { store, entries } = filled(disk, 3, () => true);
+    order(store);
+    const later = buildLog(logs(16, 1, 60), store.last);
+    for (const entry of later) {
+      store.append([entry], entry.index);
+      disk.endLater();
+    }
+    store.trimTo(present(later.at(-2)));
+    disk.endLater();
+    expect(store['parts'].segments.firstIndex).toBeGreaterThan(4);
+    const working = restarts ? openOn(disk.restart(), LIMITS) : store;
+    expect([work(working, disk), tracesOn(disk, entries)]).toEqual(['worked', []]);
+  },
+);
+
+test('a store is not done before its trimmed files are removed', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 40, (index) => index === 3);
+  const removals: (() => void)[] = [];
+  const removeLater = disk.removeLater.bind(disk);
+  disk.removeLater = (name, done) => void removals.push(() => removeLater(name, done));
+  store.trimTo(present(entries[20]));
+  order(store);
+  let steps = 0;
+  work(store, disk, () => {
+    if (++steps > 200) removals.shift()?.();
+  });
+  expect(tracesOn(disk, entries)).toEqual([]);
+});
+
+test('a log that begins anew during a rewrite keeps no unfinished file, and no value', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 20, () => true);
+  order(store);
+  beginRewrite(store, disk);
+  const [floor, next] = buildLog(logs(5), store.last).slice(-2);
+  store.beginAt(present(floor), [present(next)]);
+  expect(disk.allNames()).not.toContain(REWRITE_NAME);
+  store.append([], present(next).index);
+  expect([work(store, disk), tracesOn(disk, entries)]).toEqual(['worked', []]);
+});
+
+test('a file that is trimmed during its rewrite does not come back', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 40, (index) => index === 3);
+  order(store);
+  beginRewrite(store, disk);
+  const [first] = disk.names('log').sort();
+  store.trimTo(present(entries[20]));
+  disk.endLater();
+  expect([work(store, disk), tracesOn(disk, entries)]).toEqual(['worked', []]);
+  expect(disk.names('log')).not.toContain(first);
+});
+
+test('a value right after blocks that are copied as they are is erased', () => {
+  const disk = new SteppedDisk(temporaryFolder());
+  const { store } = filled(disk, 0, () => false, { ...STORE_LIMITS, SEGMENT_BYTES: 1_000_000 });
+  const entries = buildLog(['a', 'secret', 'b'].map((key) => ({ term: 1, key, valueBytes: 600_000 })));
+  for (const entry of entries) store.append([entry], entry.index);
+  // This closes the file, so that its index names the value.
+  order(store, 'b');
+  work(store, disk);
+  order(store);
+  expect([work(store, disk), isErased(present(store.entryAt(2)))]).toEqual(['worked', true]);
+  store.close();
+});
+
+test('a prefix finds a long key of which the search index has only the beginning', () => {
+  const disk = new CrashingDisk();
+  const { store } = filled(disk, 0, () => false, { ...LIMITS, SEGMENT_BYTES: 20_000 });
+  const key = 'secret'.repeat(150);
+  const entries = buildLog(logs(250).map((spec, at) => ({ ...spec, key: at === 0 ? key : `k${at}` })));
+  store.append(entries, 0);
+  order(store, 'none');
+  work(store, disk);
+  const { indexing } = store.prefixSearch;
+  while (indexing.work !== null) indexing.step();
+  order(store, key.slice(0, -1), true);
+  expect([work(store, disk), tracesOn(disk, entries)]).toEqual(['worked', []]);
+});
+
+test('a start after any step of an erasure finds all journal files that it needs', () => {
+  const disk = new CrashingDisk();
+  const { store } = filled(disk, 0, () => false);
+  // No sync of a segment ends, so the entries are only safe in the journal, in two files.
+  const entries = buildLog(logs(40, 1, 60));
+  for (let at = 0; at < entries.length; at += 10) store.append(entries.slice(at, at + 10), 0);
+  order(store);
+  work(store, disk, () => expectErased(openOn(disk.copy(), LIMITS), entries));
+});
+
+test('a store goes on if the empty file after a rewritten one is lost', () => {
+  const disk = new CrashingDisk();
+  const { store, entries } = filled(disk, 3, () => true);
+  order(store);
+  work(store, disk);
+  store.close();
+  disk.replace('log/00000000000000000005.seg', null);
+  const opened = openOn(disk.restart(), LIMITS);
+  const later = buildLog(logs(30, 1, 60), opened.last);
+  for (const entry of later) opened.append([entry], entry.index);
+  opened.close();
+  const last = openOn(disk.restart(), LIMITS);
+  expectErased(last, entries);
+  expect(last.read(5, Infinity, Infinity).map(entryHashHex)).toEqual(later.map(entryHashHex));
+});
