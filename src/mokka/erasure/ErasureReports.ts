@@ -59,7 +59,10 @@ export class ErasureReports {
 
   private get lastOrder(): number {
     const { log, store } = this.parts;
-    return Math.max(log.localLog.orders.lastCommitted, store.erasure?.doneTo ?? 0);
+    const { isDue = false, doneTo = 0 } = store.erasure ?? {};
+    const { orders, floor } = log.localLog;
+    // After a start, the order at which the store works may be trimmed.
+    return Math.max(orders.lastCommitted, isDue && orders.lastCommitted <= doneTo ? floor.index : 0, doneTo);
   }
 
   private get own(): Report {

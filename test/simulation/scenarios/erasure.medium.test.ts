@@ -243,6 +243,25 @@ test('a member without room for the order is blocked, and goes on when there is 
     expectDone(scenario, full);
   }));
 
+test('a leader that is not done names itself after a trim of the order and a restart', () =>
+  story(
+    1,
+    (scenario) => {
+      scenario.push(scenario.leader());
+      const release = holdErasure(scenario, 0);
+      scenario.erase(0, { key: 'key' });
+      scenario.trim(0, scenario.push(0));
+      scenario.wait(1000);
+      scenario.crash(0);
+      scenario.start(0);
+      expect(erasingAt(scenario, scenario.leader())).toEqual(['working']);
+      release();
+      expectDone(scenario, 0);
+      expect(erasingAt(scenario, 0)).toEqual([null]);
+    },
+    ONE_FILE,
+  ));
+
 test('a cluster refuses to erase while a member’s own store cannot', () => {
   let made = 0;
   const store = (disk: Parameters<typeof storeWith>[0]) =>
