@@ -90,10 +90,12 @@ async function eraseQuestion(node: CommandNode, keys: KeyOptions, to: number): P
   const isRefusedForPairs = keys.keyPrefix !== undefined && !isReserved(keys.keyPrefix);
   const kept = new Set(await pairIndexes(node, keys, !isRefusedForPairs));
   let count = 0;
-  for await (const { index, kv, erased } of logsOf(node, keys, to))
+  let trimmed = '';
+  const onTrimmed = (): unknown => (trimmed = ', and of any trimmed ones that files still have');
+  for await (const { index, kv, erased } of logsOf(node, keys, to, onTrimmed))
     if (kv !== 'delete' && !erased && (isRefusedForPairs || !kept.has(index))) count++;
   const logs = count === 1 ? 'the value of 1 log' : `the values of ${grouped(count)} logs`;
-  const cause = [`this would permanently erase ${logs} of ${subjectOf(keys)}, on every node`];
+  const cause = [`this would permanently erase ${logs} of ${subjectOf(keys)}${trimmed}, on every node`];
   if (kept.size > 0) cause.push(isRefusedForPairs ? 'but the prefix has pairs' : 'present pairs would stay');
   const first =
     kept.size > 0 && isRefusedForPairs ? 'delete them with kv delete --prefix at a shell, then ' : '';
@@ -118,7 +120,12 @@ async function pairIndexes({ pairs }: CommandNode, keys: KeyOptions, needsAll: b
 }
 
 /** The selected logs that are not trimmed, up to the index `to`. */
-async function* logsOf(node: CommandNode, keys: KeyOptions, to: number): AsyncGenerator<LogEntry, void> {
+async function* logsOf(
+  node: CommandNode,
+  keys: KeyOptions,
+  to: number,
+  onTrimmed?: () => unknown,
+): AsyncGenerator<LogEntry, void> {
   for (let from = 1; from <= to;)
     try {
       const page = await node.storedLogs.page({ ...keys, from });
@@ -127,5 +134,6 @@ async function* logsOf(node: CommandNode, keys: KeyOptions, to: number): AsyncGe
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError) || thrown.floor < from) throw thrown;
       from = thrown.floor + 1;
+      onTrimmed?.();
     }
 }

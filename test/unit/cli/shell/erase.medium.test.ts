@@ -49,7 +49,7 @@ describe.each([
     await pairs.put('a/2', 'old');
     await pairs.delete('a/2');
     await pairs.put('a/2', 'new');
-    expect(await run('erase a/2')).toMatch(/the value of 1 log .*present pairs would stay/);
+    expect(await run('erase a/2')).toMatch(/the value of 1 log .*any trimmed ones.*present pairs would stay/);
   });
 
   test('without --yes says that a prefix has pairs, but spares those under _mokka/', async () => {
