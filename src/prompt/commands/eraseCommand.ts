@@ -19,7 +19,7 @@ interface EraseWords {
 }
 
 interface EraseResult extends KeyOptions, Erased {
-  /** Set if no log that can be read has such a key, as after a typing error. */
+  /** Set if the keys had no log that is neither trimmed nor erased, as after a typing error. */
   readonly matchesNoLog?: true;
 }
 
@@ -77,7 +77,9 @@ function subjectOf({ key, keyPrefix }: KeyOptions): string {
 }
 
 function noLogNote(result: EraseResult): string[] {
-  return result.matchesNoLog ? [`no untrimmed log has ${subjectOf(result)}: check its spelling`] : [];
+  return result.matchesNoLog
+    ? [`${subjectOf(result)} had no log, except perhaps erased or trimmed ones: check its spelling`]
+    : [];
 }
 
 /** A user who has forgotten --prefix would believe that a person is erased. */
@@ -92,8 +94,8 @@ async function eraseQuestion(node: CommandNode, keys: KeyOptions, to: number): P
   let count = 0;
   let trimmed = '';
   const onTrimmed = (): unknown => (trimmed = ', and of any trimmed ones that files still have');
-  for await (const { index, kv, erased } of logsOf(node, keys, to, onTrimmed))
-    if (kv !== 'delete' && !erased && (isRefusedForPairs || !kept.has(index))) count++;
+  for await (const { index, kv } of logsOf(node, keys, to, onTrimmed))
+    if (kv !== 'delete' && (isRefusedForPairs || !kept.has(index))) count++;
   const logs = count === 1 ? 'the value of 1 log' : `the values of ${grouped(count)} logs`;
   const cause = [`this would permanently erase ${logs} of ${subjectOf(keys)}${trimmed}, on every node`];
   if (kept.size > 0) cause.push(isRefusedForPairs ? 'but the prefix has pairs' : 'present pairs would stay');
@@ -119,7 +121,7 @@ async function pairIndexes({ pairs }: CommandNode, keys: KeyOptions, needsAll: b
   }
 }
 
-/** The selected logs that are not trimmed, up to the index `to`. */
+/** The selected logs that are neither trimmed nor erased, up to the index `to`. */
 async function* logsOf(
   node: CommandNode,
   keys: KeyOptions,
@@ -129,7 +131,9 @@ async function* logsOf(
   for (let from = 1; from <= to;)
     try {
       const page = await node.storedLogs.page({ ...keys, from });
-      yield* ('logs' in page ? page.logs : page.entries.map(toLogEntry)).filter(({ index }) => index <= to);
+      yield* ('logs' in page ? page.logs : page.entries.map(toLogEntry)).filter(
+        ({ index, erased }) => index <= to && !erased,
+      );
       from = page.upToDate ? Infinity : page.next;
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError) || thrown.floor < from) throw thrown;

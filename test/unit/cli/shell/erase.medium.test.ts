@@ -93,9 +93,7 @@ test('erase of a key that looks like a prefix advises --prefix', async () => {
 });
 
 test('erase of a prefix that no log has says so', async () => {
-  expect((await shell('erase', '--prefix', 'b/', '--yes')).stderr).toContain(
-    'no untrimmed log has the prefix "b/"',
-  );
+  expect((await shell('erase', '--prefix', 'b/', '--yes')).stderr).toContain('the prefix "b/" had no log');
   expect((await shell('erase', '--prefix', 'a/', '--yes')).stderr).toBeUndefined();
 });
 
