@@ -6,8 +6,11 @@ import type { LocalLog } from '../log/LocalLog';
 /** The work goes on for this long, ms, before other work has its turn. */
 const TURN_MS = 1;
 
-/** The pause after each turn while entries are appended, ms. So the erasure leaves most time to them. */
-const BUSY_PAUSE_MS = 2;
+/**
+ * The pause after each turn while entries are appended, ms. With 2 ms, their syncs waited behind those of the
+ * rewrite, and their p99 rose fivefold. A longer pause could let a rule fall behind the appends.
+ */
+const BUSY_PAUSE_MS = 8;
 
 /** A wait for the disk is checked after 1 ms, and then half as often each time, up to this many ms. */
 const WAIT_MS_MAX = 64;

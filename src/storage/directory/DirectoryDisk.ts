@@ -1,4 +1,5 @@
 import {
+  close,
   fdatasync,
   fdatasyncSync,
   fstatSync,
@@ -14,7 +15,8 @@ import { toError } from '../../shared/errors';
 import { syncDirectory, syncOpenDirectory } from '../../system/files';
 import type { RunningSync, StoreDisk, StoreFile } from '../StoreDisk';
 import { FILE_MODE, makeDirectory, readWhole, writeWhole } from './durableFile';
-import { isMissing } from '../../system/systemErrors';
+import { IS_WINDOWS } from '../../system/platform';
+import { errorOf, isMissing } from '../../system/systemErrors';
 import { JournalSyncs } from './JournalSyncs';
 import { SpareDescriptors } from './SpareDescriptors';
 
@@ -54,8 +56,19 @@ export class DirectoryDisk implements StoreDisk {
     return this.openFile(name, 'w+');
   }
 
+  /**
+   * The last close of a replaced file frees its blocks, which takes 15 ms for a segment. So another thread
+   * does that, except on Windows, which replaces no open file.
+   */
   rename(from: string, to: string): void {
-    renameSync(join(this.place, from), join(this.place, to));
+    const path = join(this.place, to);
+    let replaced = null as number | null;
+    if (!IS_WINDOWS) errorOf(() => (replaced = openSync(path, 'r')));
+    try {
+      renameSync(join(this.place, from), path);
+    } finally {
+      if (replaced !== null) close(replaced, () => undefined);
+    }
   }
 
   remove(name: string): void {
