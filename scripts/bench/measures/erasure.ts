@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LogClient, NewLog } from '../../../src/client';
 import { servedCluster } from '../cluster/servedCluster';
-import { rounded } from '../report/percentiles';
+import { Latencies, rounded } from '../report/percentiles';
 import { msOf } from '../report/timing';
 import type { Run } from '../Run';
 import { logsOf } from './transfer';
 
-/** A person has this many logs, spread over the whole log. */
+/** A person has this many logs, spread over the whole log. An order has as many, in the log's middle. */
 const PERSON_LOGS = 5;
 
 /** Each tenth of the logs has a prefix of its own. A round erases two tenths. */
@@ -28,12 +28,13 @@ export async function measureErasure(run: Run): Promise<void> {
   await log.erase({ key: 'nobody' });
   for (let round = 1; round <= Math.min(options.rounds, TENTHS / 2); round++) {
     progress.show(`round ${round}: erasures`);
+    const order_ms = await msOf(() => log.erase({ key: `order/${round}` }));
     const person_ms = await msOf(() => log.erase({ key: `person/${round}` }));
     const copy_ms = copyMs(join(cluster.dataDirectoryOf(0), 'log'), join(cluster.directory, 'copy'));
     const tenth_ms = await msOf(() => log.erase({ keyPrefix: `${2 * round - 2}/` }));
     const p99_ms = await p99While(log, delay(Math.max(tenth_ms, 1000)));
     const erasing_p99_ms = await p99While(log, log.erase({ keyPrefix: `${2 * round - 1}/` }));
-    const figures = Object.entries({ person_ms, tenth_ms, copy_ms, p99_ms, erasing_p99_ms });
+    const figures = Object.entries({ order_ms, person_ms, tenth_ms, copy_ms, p99_ms, erasing_p99_ms });
     const columns = Object.fromEntries(figures.map(([name, ms]) => [name, rounded(ms)]));
     run.report({ measure: 'erase', round, logs: options.erase, ...columns });
   }
@@ -45,8 +46,12 @@ function* logsOfPeople(run: Run): Generator<NewLog> {
   const apart = Math.floor(count / PERSON_LOGS);
   let at = 0;
   for (const { key, value } of logsOf(run, count)) {
-    const person = at++ % apart;
-    yield { key: person > 0 && person <= rounds ? `person/${person}` : `${at % TENTHS}/${key}`, value };
+    const person = at % apart;
+    const order = at++ - Math.floor(count / 2);
+    if (person > 0 && person <= rounds) yield { key: `person/${person}`, value };
+    else if (order >= 0 && order < PERSON_LOGS * rounds)
+      yield { key: `order/${1 + (order % rounds)}`, value };
+    else yield { key: `${at % TENTHS}/${key}`, value };
   }
 }
 
@@ -63,15 +68,15 @@ function copyMs(folder: string, copy: string): number {
 }
 
 async function p99While(log: LogClient, work: Promise<unknown>): Promise<number> {
-  const times: number[] = [];
+  const times = new Latencies();
   const state = { hasEnded: false };
   const append = async (): Promise<void> => {
-    do times.push(await msOf(() => log.append('other', 'value')));
+    do times.add(await msOf(() => log.append('other', 'value')));
     while (!state.hasEnded);
   };
   await Promise.all([
     work.finally(() => (state.hasEnded = true)),
     ...Array.from({ length: APPENDERS }, append),
   ]);
-  return times.sort((one, other) => one - other)[Math.floor(0.99 * times.length)] ?? NaN;
+  return times.summary().p99_ms ?? NaN;
 }
