@@ -230,7 +230,9 @@ test('the answer to a trim matches the document', async () => {
 });
 
 test('the answer to an erasure matches the document', async () => {
-  opened.node.erasures = { erase: () => Promise.resolve({ to: 3, notDone: [{ node: 1, state: 'blocked' }] }) };
+  opened.node.erasures = {
+    erase: () => Promise.resolve({ to: 3, notDone: [{ node: 1, state: 'blocked' }] }),
+  };
   const headers = { 'content-type': 'application/json' };
   const erased = await opened.fetch('/v1/erase', { method: 'POST', headers, body: '{"key":"a"}' });
   checkBody('/v1/erase', 'post', '200', 'application/json', await erased.text());
