@@ -93,7 +93,7 @@ test('answers and notices appear above the prompt, and leave no old status behin
     'list, tail, get, history, add_log_if,',
     'add_log_if_key, kv put, kv get, kv',
     'delete, kv list, transaction, trim,',
-    'info, status, help, exit',
+    'erase, info, status, help, exit',
     '  help lists the commands',
     'node 1 was killed',
     'enter command > get_log 1|',
