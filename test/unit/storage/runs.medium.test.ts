@@ -3,7 +3,7 @@ import { framedBytes } from '../../../src/entry/entryFrames';
 import { RUN_BYTES_MAX } from '../../../src/entry/run';
 import { TRANSACTION_BYTES_MAX, TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
 import { DurableLogStore } from '../../../src/storage/durable/DurableLogStore';
-import { TRANSACTIONS_LEVEL, type LogStore } from '../../../src/storage/LogStore';
+import { TRANSACTIONS_LEVEL, type LogStore, ERASURE_LEVEL } from '../../../src/storage/LogStore';
 import { MemoryLogStore } from '../../../src/storage/MemoryLogStore';
 import { STORE_LIMITS } from '../../../src/storage/StoreLimits';
 import { pointOf } from '../../support/storage/backupFixture';
@@ -12,6 +12,7 @@ import { buildLog, empty, logs, runSpecs } from '../../support/storage/logFixtur
 import { openOn, SMALL_STEPS } from '../../support/storage/openOn';
 import { OWNER } from '../../support/storage/owner';
 import { temporaryFolder } from '../../support/temporaryFolder';
+import { buildErased, contentOf } from '../../../src/entry/Entry';
 
 /** How stores keep the entries of transactions. */
 
@@ -128,11 +129,15 @@ test('the largest runs fit into the journal, also at the beginning of a log and 
     TRANSACTION_LOGS_MAX,
     1,
     TRANSACTION_BYTES_MAX / TRANSACTION_LOGS_MAX - 'key'.length,
-  ).map((spec) => ({ ...spec, kv: 'put' as const, ttlMs: 1000 }));
-  const log = buildLog([empty(1), ...largest, ...largest, ...largest]);
+  );
+  // The checksum of an erased entry is longer than a TTL. These keep their values, and so reach the bound.
+  const log = buildLog([empty(1), ...largest, ...largest, ...largest]).map((entry, at) =>
+    at === 0 ? entry : buildErased(entry, contentOf(entry.bytes), null),
+  );
   expect(framedBytes(log.slice(1))).toBe(3 * RUN_BYTES_MAX);
   const options = { directory: temporaryFolder(), ...OWNER };
   const store = ready(await DurableLogStore.open(options));
+  store.setLevel(ERASURE_LEVEL);
   store.beginAt(pointOf(log, 1), log.slice(1));
   store.close();
   const reopened = await DurableLogStore.open(options);
