@@ -526,6 +526,12 @@ describe.each([
 
     // The last two tests leave the log trimmed, and the client closed.
 
+    test('an erasure of a key leaves its log without a value', async () => {
+      const { index } = await log.append('erased', 'secret');
+      expect(await log.erase({ key: 'erased' })).toStrictEqual({ to: index, notDone: [] });
+      expect(await log.get(index)).toMatchObject({ erased: true, log: { value: { value: '' } } });
+    });
+
     test('after a trim, calls that need a removed log fail with the floor', async () => {
       const [, , kept] = await add('gone', 'kept', 'kept');
       const floor = from + 1;
