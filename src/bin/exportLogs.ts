@@ -95,7 +95,7 @@ async function writePairs(client: LogClient, keys: KeyOptions, progress: Shell['
     });
   const pages = new PairPages(client.calls, keys, {});
   await exportPresentPairs(
-    { read: (after) => pages.read(after), logs: pages.logs, controls },
+    { read: (after) => pages.read(after), logs: pages.logs, controls, info: () => client.info() },
     {
       write,
       onProgress: (text) => {

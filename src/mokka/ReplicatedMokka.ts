@@ -498,6 +498,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
         member === this.publicKey ? this.pairLoading.isLoading : this.memberReports.loadsPairs(member),
       kept: this.keptLogs,
       erasing: () => this.erasure.reports.erasing,
+      erasedTo: () => this.erasure.erasedTo,
       warnings: this.warnings,
       ...this.timing,
     });

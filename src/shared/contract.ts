@@ -167,6 +167,8 @@ export interface NodeInfo extends MemberProgram {
   readonly committedIndex: number;
   /** Index of the last trimmed log: the log begins after it. 0 when nothing is trimmed. */
   readonly floor: number;
+  /** Index of the last log before the latest erasure: no later one is erased. Missing if there is none. */
+  readonly erasedTo?: number;
   /** This node's number in the cluster: its setting INDEX. */
   readonly node: number;
   /** This node's role in Raft. */

@@ -3,6 +3,7 @@ import { indexAt, lastIndex, type GetLog } from '../../client/reads/findIndex';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
 import { exportPairs, putOf, type ExportedLog, type ReadPairs } from './exportPairs';
+import { laterEnds } from './laterEnds';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
 import { type Pair } from '../../api';
@@ -42,7 +43,7 @@ export interface ExportOutput {
  * Writes the selected logs among those that are committed when it begins, oldest first, and all from one
  * cluster. Erased logs are left out. The consumers' control pairs from `from` on come first. Without a range,
  * the pairs whose puts are trimmed come next, and the logs go on to the moment at which the last of these
- * pairs was read.
+ * pairs was read. They also go on to an erasure that comes meanwhile.
  *
  * @throws RequestError, whose message says how far the export has come
  */
@@ -92,11 +93,21 @@ export async function exportPages(
       end = Math.max(end, needed);
       upToDate &&= first.next > end;
     }
-    for await (const { logs, next } of readAhead(pagesFrom({ ...first, upToDate }, read))) {
-      await output.write(logs.filter(({ index, erased }) => index <= end && !erased).map(withoutTransaction));
-      const writtenTo = Math.min(next - 1, end);
-      outcome = `the export is incomplete: it has the logs up to ${writtenTo}`;
-      output.onProgress(writtenTo - from + 1, end - from + 1);
+    const writeFrom = async (page: LogPage): Promise<void> => {
+      for await (const { logs, next } of readAhead(pagesFrom(page, read))) {
+        await output.write(
+          logs.filter(({ index, erased }) => index <= end && !erased).map(withoutTransaction),
+        );
+        const writtenTo = Math.min(next - 1, end);
+        outcome = `the export is incomplete: it has the logs up to ${writtenTo}`;
+        output.onProgress(writtenTo - from + 1, end - from + 1);
+      }
+    };
+    await writeFrom({ ...first, upToDate });
+    for await (const later of laterEnds(client, end, range.to)) {
+      const next = Math.max(from, end + 1);
+      end = later;
+      await writeFrom(await read(next));
     }
   } catch (thrown) {
     throw withEnding(thrown, outcome);

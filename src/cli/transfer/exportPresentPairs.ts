@@ -1,11 +1,12 @@
 /** `export --pairs`: each present pair once, sorted, and all as of one index. */
 import type { Pair, PairPage } from '../../api';
-import type { LogEntry, LogPage } from '../../client';
+import type { LogClient, LogEntry, LogPage } from '../../client';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { LIST_BYTES_MAX } from '../../limits/reads';
 import { grouped } from '../../system/ProgressLine';
 import { putOf, type ExportedLog } from './exportPairs';
+import { laterEnds } from './laterEnds';
 import { PairSpool } from './PairSpool';
 import { withEnding } from './transferErrors';
 
@@ -16,7 +17,7 @@ import { withEnding } from './transferErrors';
 export const EXPORT_PAIRS_TRIES_MAX = 10;
 
 /** The selected pairs and their logs, all of one cluster. `controls` are pairs that `read` leaves out. */
-export interface PairSource {
+export interface PairSource extends Pick<LogClient, 'info'> {
   read(after: string | null): Promise<PairPage>;
   readonly controls?: readonly Pair[];
   readonly logs: { read(from: number, to: number, limit: number): Promise<LogPage> };
@@ -74,22 +75,29 @@ async function readAll(
   output: PairOutput,
 ): Promise<{ readonly index: number; readonly changes: Changes }> {
   const changes: Changes = new Map(source.controls?.map((pair) => [pair.key, pair]));
+  const correct = async (after: number, last: number, lastKey?: Buffer): Promise<void> => {
+    for await (const logs of logsBetween(source, after, last))
+      for (const entry of logs)
+        if (entry.kv !== undefined && (lastKey?.compare(Buffer.from(entry.log.key)) ?? 0) >= 0)
+          changes.set(entry.log.key, entry.kv === 'put' ? pairOf(entry) : null);
+  };
   let page = await source.read(null);
   await spool.add(page.pairs);
   for (let count = page.pairs.length; page.next !== null; count += page.pairs.length) {
     const { next, index } = page;
     output.onProgress(`${grouped(count)} pairs read`);
     page = await source.read(next);
-    const lastKey = Buffer.from(next);
-    // Only keys up to `lastKey` need a correction. Later keys are in this page or a later one, which has
-    // their changes already.
-    for await (const logs of logsBetween(source, index, page.index))
-      for (const entry of logs)
-        if (entry.kv !== undefined && Buffer.from(entry.log.key).compare(lastKey) <= 0)
-          changes.set(entry.log.key, entry.kv === 'put' ? pairOf(entry) : null);
+    // Only keys up to `next` need a correction. Later keys are in this page or a later one, which has their
+    // changes already.
+    await correct(index, page.index, Buffer.from(next));
     await spool.add(page.pairs);
   }
-  return { index: page.index, changes };
+  let { index } = page;
+  for await (const later of laterEnds(source, index)) {
+    await correct(index, later);
+    index = later;
+  }
+  return { index, changes };
 }
 
 async function* logsBetween(

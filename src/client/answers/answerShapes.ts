@@ -149,6 +149,7 @@ export const isInfo = objectOf<NodeInfo>({
   level: optional(whole),
   pairs: optional(whole),
   pairBytes: optional(whole),
+  erasedTo: optional(whole),
   peers: listOf(isPeer),
   problem: nullable(text),
   diskHangs: optional(flag),

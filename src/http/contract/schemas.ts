@@ -353,6 +353,7 @@ export const infoSchema = z.object({
   createdAt: z.int(),
   committedIndex: z.int().describe('index of the last log that this node knows to be committed'),
   floor: z.int().describe('index of the last trimmed log; 0: the log was never trimmed'),
+  erasedTo: z.int().optional().describe('index of the last log before the latest erasure; absent: none'),
   node: z.int().describe('this node’s number'),
   state: z.enum(['leader', 'follower', 'candidate']),
   leader: z.int().nullable().describe('the leader’s number; null: none is known'),

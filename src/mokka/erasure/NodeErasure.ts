@@ -32,10 +32,13 @@ export class NodeErasure {
     };
   }
 
-  /** No log after this one is erased. It is 0 if the log has no order. */
+  /** The last log before the last committed order, so no later one is erased. 0 if the log has no order. */
   get erasedTo(): number {
     const { log, store } = this.parts;
-    const last = Math.max(log.localLog.orders.lastCommitted, store.erasure?.orders.at(-1) ?? 0);
-    return last === 0 ? 0 : log.localLog.logNumberAt(last);
+    const { orders, commitIndex } = log.localLog;
+    if (orders.lastCommitted > 0) return orders.erasedTo;
+    // Only the store knows the orders that were done before this process began.
+    const last = store.erasure?.orders.findLast((index) => index <= commitIndex);
+    return last === undefined ? 0 : log.localLog.logNumberAt(last);
   }
 }

@@ -7,6 +7,7 @@ import { DONE_ORDERS_KEPT } from '../../limits/erasure';
 
 interface KnownOrder {
   readonly index: number;
+  readonly logNumber: number;
   readonly digest: string;
   /** null once the store has carried it out. */
   order: ErasureOrder | null;
@@ -19,6 +20,8 @@ interface KnownOrder {
 export class KnownOrders {
   /** The index of the last committed order that this process knows; 0 if there is none. */
   lastCommitted = 0;
+  /** The number of the last log before that order. */
+  erasedTo = 0;
   /** Called when orders are committed, with those orders. */
   onCommit: (orders: readonly ErasureOrder[]) => void = () => undefined;
   /** Ascending. The done ones come first, and the uncommitted ones last. */
@@ -35,7 +38,7 @@ export class KnownOrders {
   add(entry: Entry): void {
     if (entry.kind !== EntryKind.Order) return;
     const digest = sha256OfBytes(contentOf(entry.bytes));
-    this.list.push({ index: entry.index, digest, order: entryOrder(entry) });
+    this.list.push({ index: entry.index, logNumber: entry.logNumber, digest, order: entryOrder(entry) });
   }
 
   /** The log's entries from an index on were removed. */
@@ -48,8 +51,10 @@ export class KnownOrders {
     if (list.length === 0 || (list.at(-1)?.index ?? 0) <= lastCommitted) return;
     const uncommitted = list.slice(list.findLastIndex(({ index }) => index <= lastCommitted) + 1);
     const committed = uncommitted.filter(({ index }) => index <= commitIndex);
-    if (committed.length === 0) return;
-    this.lastCommitted = committed.at(-1)?.index ?? 0;
+    const last = committed.at(-1);
+    if (last === undefined) return;
+    this.lastCommitted = last.index;
+    this.erasedTo = last.logNumber;
     for (const order of ordersOf(committed)) (this.hiding ??= new OrderSet()).add(order);
     this.onCommit(ordersOf(committed));
   }

@@ -142,6 +142,8 @@ export interface NodeViewOptions {
   readonly kept: { requestRecent(): number | null; readonly pendingRecent: Promise<void> | null };
   /** The members that are not done with the last erasure. */
   readonly erasing: () => readonly ErasingMember[];
+  /** See `NodeErasure.erasedTo`. */
+  readonly erasedTo: () => number;
   /** Warnings of other parts around the node. Each returns null while there is nothing to warn of. */
   readonly warnings: readonly (() => string | null)[];
   /** The configured interval of heartbeats, ms. `electionTimeout` is in ms too. */
@@ -198,6 +200,7 @@ export class NodeView {
     // If the last log is trimmed, only the floor is left of it. The floor does not have the log's date.
     const known = lastLog ?? localLog.floor;
     const isNone = known.logNumber === 0;
+    const erasedTo = this.options.erasedTo();
     return {
       index: known.logNumber,
       hash: isNone ? '0'.repeat(2 * HASH_BYTES) : entryHash(known).toString('hex'),
@@ -205,6 +208,7 @@ export class NodeView {
       createdAt: lastLog?.createdAt ?? 0,
       committedIndex: localLog.committedLogNumber,
       floor: localLog.floor.logNumber,
+      ...(erasedTo > 0 && { erasedTo }),
       node: this.memberIndex(self),
       state,
       leader: leader === null ? null : this.memberIndex(leader),

@@ -76,6 +76,16 @@ test('erase and status name a member that is down, until it is back and done', a
   expect(isOnDisk(2)).toBe(false);
 });
 
+test('info has erasedTo after a start too', async () => {
+  await start([0]);
+  await operator.type(0, 'add_log', 'key', SECRET);
+  await operator.type(0, 'erase', 'key', '--yes');
+  await operator.type(0, 'add_log', 'key', 'later');
+  await operator.kill(0);
+  operator.cluster.start(0);
+  await operator.see(/"committedIndex":2,"floor":0,"erasedTo":1,/, 0, 'info');
+});
+
 test('erase outlasts the death of its leader while a member works', async () => {
   await start([0, 1, 2]);
   const { cluster } = operator;

@@ -51,6 +51,15 @@ describe('erase', () => {
     expect(erase).toHaveBeenCalledTimes(1);
   });
 
+  test('shows in info, whose erasedTo no later log or trim moves', async () => {
+    await appendTo('a', 'b');
+    expect(await log.info()).not.toHaveProperty('erasedTo');
+    await log.erase({ key: 'a' });
+    await appendTo('c', 'd');
+    await log.trim(3);
+    expect(await log.info()).toMatchObject({ erasedTo: 2, floor: 3 });
+  });
+
   test('succeeds in an empty log', async () => {
     expect(await log.erase({ key: 'a' })).toEqual({ to: 0, notDone: [] });
   });

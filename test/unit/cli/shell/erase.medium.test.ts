@@ -1,6 +1,9 @@
 import { PassThrough, Readable } from 'node:stream';
+import { exportPages } from '../../../../src/cli/transfer/exportPages';
+import { pairsOverHttp, type ExportedLog } from '../../../../src/cli/transfer/exportPairs';
 import { logOfLine } from '../../../../src/cli/transfer/logOfLine';
 import { PipePrompt } from '../../../../src/prompt/lines/PipePrompt';
+import { PAGE_LOGS_MAX } from '../../../../src/shared/limits';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { runInProcess, type Printed } from '../../../support/processes/runInProcess';
 
@@ -124,6 +127,35 @@ test('the commands that show logs mark an erased one', async () => {
   expect((await shell('get_log', '1')).stdout).toMatch(/^key +a\/1\nerased +true\nterm/m);
   expect((await shell('history', 'a/1')).stdout).toContain('[erased] a/1');
 });
+
+test.each([undefined, 'b/'])(
+  'an export of the prefix %j has a pair whose put is erased meanwhile',
+  async (keyPrefix) => {
+    await node.log.appendMany(
+      Array.from({ length: 3 * PAGE_LOGS_MAX }, () => ({ key: 'b/event', value: '' })),
+    );
+    await node.log.kv().put('b/pair', 'old');
+    await using client = node.connect();
+    const values: string[] = [];
+    const replace = async (): Promise<unknown> =>
+      node.log
+        .kv()
+        .put('b/pair', 'new')
+        .then(() => node.log.erase({ key: 'b/pair' }));
+    let replaced: Promise<unknown> | undefined;
+    const write = async (logs: readonly ExportedLog[]): Promise<void> => {
+      values.push(...logs.flatMap(({ log, kv }) => (kv === undefined ? [] : log.value.value)));
+      await (replaced ??= replace());
+    };
+    await exportPages(
+      client,
+      { read: pairsOverHttp(client, {}), controls: () => Promise.resolve([]) },
+      { from: undefined, to: undefined, key: undefined, keyPrefix },
+      { write, onProgress: () => undefined, note: () => undefined },
+    );
+    expect(values).toEqual(['new']);
+  },
+);
 
 test('import refuses the line of an erased log', async () => {
   await node.log.erase({ key: 'a/1' });

@@ -17,6 +17,8 @@ const pairAt = (index: number) => ({ key: String(index), value: '', index, creat
 class ChangingLog implements ExportClient {
   floor = 0;
   lag = 0;
+  /** `erasedTo` in the next answers to `info`. */
+  erasures: number[] = [];
   /** The indexes of the pairs, which are their keys too; null: the node's release has none. */
   puts: number[] | null = [];
   /** The indexes of the consumers' control pairs. */
@@ -31,6 +33,7 @@ class ChangingLog implements ExportClient {
     Promise.resolve({
       committedIndex: this.last - this.lag,
       identity: this.identity,
+      erasedTo: this.erasures.shift(),
     } as NodeInfo);
 
   get: ExportClient['get'] = async (index) => {
@@ -109,6 +112,16 @@ test('an export ends while logs come faster than it reads them', async () => {
   const { indexes } = await exported(log);
   expect(indexes.length).toBeGreaterThanOrEqual(35);
   expect(indexes).toEqual(range(1, indexes.length));
+});
+
+test.each<[Partial<Selection>, number[]]>([
+  [{}, range(1, 52)],
+  [{ to: 38 }, range(1, 38)],
+  [{ from: 7, to: 22 }, range(7, 22)],
+])('an export of %j goes on to each erasure that overtakes it', async (selection, indexes) => {
+  const log = new ChangingLog(35);
+  log.erasures = [0, 44, 52, 52, 60];
+  expect((await exported(log, selection, () => void (log.last = 60))).indexes).toEqual(indexes);
 });
 
 test('an export reads one page ahead of a slow output', async () => {

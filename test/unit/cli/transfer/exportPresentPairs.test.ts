@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Pair } from '../../../../src/api';
+import type { NodeInfo, Pair } from '../../../../src/api';
 import type { ExportedLog } from '../../../../src/cli/transfer/exportPairs';
 import {
   exportPresentPairs,
@@ -23,6 +23,7 @@ const PAGE = 2;
 class ChangingPairs implements PairSource {
   readonly entries: LogEntry[] = [];
   floor = 0;
+  erasedTo = 0;
   beforePage: () => void = () => undefined;
 
   constructor() {
@@ -41,6 +42,8 @@ class ChangingPairs implements PairSource {
     );
     return last.flatMap((entry) => (entry?.kv === 'put' ? entry : []));
   }
+
+  info = () => Promise.resolve({ erasedTo: this.erasedTo } as NodeInfo);
 
   read: PairSource['read'] = (after) => {
     this.beforePage();
@@ -102,6 +105,22 @@ test('an export of pairs that change between all pages is sorted, and as of the 
       expect.stringMatching(`^${rows.length} pairs? exported, as of log ${source.entries.length}\\b`),
     ]);
   }
+});
+
+test('an export of pairs goes on to an erasure that has taken a put between two pages', async () => {
+  const source = new ChangingPairs();
+  let pages = 0;
+  source.beforePage = () => void (++pages === Math.ceil(KEYS.length / PAGE) && source.write('a', undefined));
+  const { read } = source.logs;
+  jest.spyOn(source.logs, 'read').mockImplementation((...given) => {
+    source.write('a', 'put');
+    source.write('🗟', 'delete');
+    source.erasedTo = source.entries.length;
+    jest.restoreAllMocks();
+    return read(...given);
+  });
+  const { rows, notes } = await exported(source);
+  expect([rows, notes]).toEqual([rowsOf(source.puts), [expect.stringContaining(`log ${source.erasedTo}`)]]);
 });
 
 test('an export of pairs has the control pairs in the order of the keys, also after the last page', async () => {
