@@ -28,6 +28,8 @@ let logs = [];
 /** How the logs of the page were first read; null until then. @type {'search' | 'stream' | null} */
 let source = null;
 let paused = false;
+/** `erasedTo` of the node when the logs were read. @type {number | undefined} */
+let seenErasedTo;
 /** Aborted when the token, the prefix or the page changes. */
 let listing = new AbortController();
 /** Ends the current search or stream. Another one follows. */
@@ -65,12 +67,13 @@ function isWatched() {
 }
 
 /**
- * Begins a list anew that began without a leader, once there is one.
+ * Reads the list anew after an erasure. So too if it began without a leader, once there is one.
  *
  * @param {import('./words.js').Info} info
  */
-export function refreshLogs({ leader }) {
-  if (leader !== null && source === 'stream' && !paused) turnTo([]);
+export function refreshLogs({ leader, erasedTo }) {
+  if (leader === null || source === null || paused) return;
+  if (source === 'stream' || erasedTo !== seenErasedTo) turnTo(ends);
 }
 
 /** Ends the list, and empties it. */
@@ -122,7 +125,7 @@ async function listOnce() {
  * @param {AbortSignal} signal
  */
 async function search(signal) {
-  const { committedIndex, floor, leader } = await api.info();
+  const { committedIndex, floor, leader, erasedTo } = await api.info();
   signal.throwIfAborted();
   const end = ends.at(-1) ?? committedIndex + 1;
   // Without a leader, a node sends no page that reaches the end of its log. It still sends a stream.
@@ -137,6 +140,7 @@ async function search(signal) {
   signal.throwIfAborted();
   logs = found;
   source = 'search';
+  seenErasedTo = erasedTo;
   return end;
 }
 

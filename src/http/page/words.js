@@ -26,7 +26,7 @@ export const VALUE_LENGTH_MAX = 200;
 /** What a write says from its cancel until its outcome is known. */
 export const CANCELLING = 'Cancelled, but one try is already sent. Waiting for its outcome…';
 
-/** @typedef {{ node: number, leader: number | null, currentTerm: number, identity: string | null, level: number, committedIndex: number, floor: number, problem: string | null, pairs?: number, prefixes?: string[] }} Info */
+/** @typedef {{ node: number, leader: number | null, currentTerm: number, identity: string | null, level: number, committedIndex: number, floor: number, erasedTo?: number, problem: string | null, pairs?: number, prefixes?: string[] }} Info */
 /** @typedef {{ node: number, address: string, role: string, reachable: boolean, reason?: string, behind: number | null, loadsPairs?: boolean, erasing?: string, clockOffset: number | null, version: string | null, http: string | null }} Member */
 /** @typedef {{ index: number, term: number, hash: string, createdAt: number, log: { key: string, value: { value: string, nonce: number } }, kv?: 'put' | 'delete', expired?: true, erased?: true, ttlMs?: number, transaction?: { first: number, last: number } }} Entry */
 

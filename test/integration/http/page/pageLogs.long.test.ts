@@ -60,6 +60,14 @@ const PAGE = 50;
     expect(await page.isDisabled('#logs-earlier')).toBe(true);
   });
 
+  test('an open list loses the values that are erased', async () => {
+    await log.append('person/7', 'a secret');
+    await says('logs li:first-child', 'a secret');
+    await log.erase({ key: 'person/7' });
+    await says('logs li:first-child .mark', 'erased');
+    expect(await page.textContent('#logs')).not.toContain('a secret');
+  });
+
   test('a filter that no log matches says so, until one comes', async () => {
     await filter('none/');
     await says('logs-searched', 'There is no log with the prefix none/.');
