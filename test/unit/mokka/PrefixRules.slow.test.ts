@@ -66,6 +66,27 @@ test('a busy cluster gets one order in each quarter of the age, and keeps few da
   expect(cluster.leader['rules']?.['age']['dates'].size).toBeLessThan(40);
 });
 
+test('a rule with an age of a few ms gives at most one order a second', async () => {
+  await cluster.start({ a: { days: 40 / DAY_MS } });
+  for (let ms = 0; ms < 4000; ms += 100) await Promise.all([cluster.append('a'), cluster.pass(90)]);
+  expect(cluster.orders.length).toBeGreaterThanOrEqual(3);
+  expect(cluster.orders.length).toBeLessThanOrEqual(6);
+});
+
+test('an order that is not committed stays due', async () => {
+  await cluster.start({ a: SOON });
+  await cluster.append('a1');
+  const { leader } = cluster;
+  const { localLog } = leader['replicatedLog'];
+  const stageOrder = localLog.stageOrder.bind(localLog);
+  const staged = jest.spyOn(localLog, 'stageOrder').mockImplementation((...given) => {
+    for (const node of cluster.nodes.values()) jest.spyOn(node, 'take').mockReturnValue();
+    return stageOrder(...given);
+  });
+  await cluster.pass(ERASED_WITHIN_MS + 2000);
+  expect([staged.mock.calls.length, leader['rules']?.dueOrders.length]).toEqual([1, 1]);
+});
+
 test('a new leader continues after the last order of each rule, and a changed rule begins anew', async () => {
   await cluster.start({ a: MONTH, b: MONTH });
   await cluster.append('a1', 'b1');

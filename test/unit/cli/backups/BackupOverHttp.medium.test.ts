@@ -1,13 +1,14 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import timers from 'node:timers/promises';
 import { BackupOverHttp } from '../../../../src/cli/backups/BackupOverHttp';
 import { ENTRIES_TYPE } from '../../../../src/shared/contract';
 import { encodeEntries } from '../../../../src/entry/entryFrames';
 import { encodePoint, GENESIS_HASH } from '../../../../src/entry/LogPoint';
 import { RECEIPT_BYTES, Receipts } from '../../../../src/entry/Receipts';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../../../src/limits/transfer';
-import { BACKUP_ERASING_WAIT_MS } from '../../../../src/limits/backups';
+import { BACKUP_ERASING_POLL_MS, BACKUP_ERASING_WAIT_MS } from '../../../../src/limits/backups';
 import { REMEMBERED_PUSHES_MAX } from '../../../../src/limits/log';
 import { headOf } from '../../../support/storage/backupFixture';
 import { buildLog, logs } from '../../../support/storage/logFixture';
@@ -108,6 +109,12 @@ describe('a node that erases', () => {
   test('is waited for with a note, and its later head is taken', async () => {
     expect(await answering(ERASING, ERASING, HEAD, HEAD).head(true)).toEqual(head);
     expect(warnings).toEqual([expect.stringContaining('erasing values: waiting up to 60 s')]);
+  });
+
+  test('is asked again only after a pause', async () => {
+    const sleep = jest.spyOn(timers, 'setTimeout');
+    await answering(ERASING, ERASING, HEAD, HEAD).head(true);
+    expect(sleep.mock.calls.map(([ms]) => ms)).toEqual([BACKUP_ERASING_POLL_MS, BACKUP_ERASING_POLL_MS]);
   });
 
   test('is copied with a warning when the time is over, and is not waited for again', async () => {

@@ -5,10 +5,12 @@ import {
   retryConsumer,
   RetryLater,
   skipEvent,
+  TrimmedError,
 } from '../../../../src/client';
 import { EventReads } from '../../../../src/consumers/backlog/EventReads';
 import { ErasedEvents } from '../../../../src/consumers/leader/ErasedEvents';
 import { LeaderConsumers } from '../../../../src/consumers/leader/LeaderConsumers';
+import { EventRecords } from '../../../../src/consumers/records/EventRecords';
 import { awaited, containing, fail, hang, never, pass, TestedNode } from './TestedNode';
 
 const node = new TestedNode();
@@ -101,6 +103,15 @@ test('a dead event that is erased during the pass for an earlier order loses its
   held.resolve();
   await pass(500);
   expect(await node.eventRecords()).toEqual([]);
+});
+
+test('a pass goes on to the dead events if the first event of a key is trimmed', async () => {
+  await node.append('a1 b1');
+  await node.start(SLOW_RETRIES, ({ key }) => (key === 'a' ? fail() : throwing(new GiveUp('no'))()));
+  await pass(500);
+  jest.spyOn(EventReads.prototype, 'eventAt').mockImplementation(throwing(new TrimmedError(1, 'trimmed')));
+  await erase('b');
+  expect(await node.eventRecords()).toEqual(['failing']);
 });
 
 test('an erased event that waits behind a failing one is left out', async () => {
@@ -287,7 +298,9 @@ describe('an erasure of the records', () => {
     const { erasures } = node.mokka.served;
     const search = jest.spyOn(LeaderConsumers.prototype, 'erased').mockReturnValue();
     await awaited(erasures.erase({ key: 'a' }));
+    const looks = jest.spyOn(EventRecords.prototype, 'eachDead');
     await expect(eraseRecords()).rejects.toMatchObject({ code: 'BUSY', message: containing('still has') });
+    expect(looks.mock.calls.length).toBeLessThan(60);
     search.mockRestore();
     const erased = erasures.erase({ keyPrefix: '_mokka/events/' });
     await pass(1000);
