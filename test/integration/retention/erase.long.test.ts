@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { connectTo } from '../../../src/cli/remote/ShellRequests';
 import {
@@ -9,6 +9,7 @@ import {
   skipFailingEvents,
   type Erased,
 } from '../../../src/client';
+import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { SERVES_WITHIN_MS } from '../../support/cluster/Cluster';
 import { Operator } from '../../support/cluster/Operator';
 import { runInProcess } from '../../support/processes/runInProcess';
@@ -103,6 +104,27 @@ test('erase outlasts the death of its leader while a member works', async () => 
   const notDone = result.notDone.map(({ node }) => node);
   expect(notDone).toEqual(expect.arrayContaining([0, 1, 2].filter(isOnDisk)));
   expect(result.notDone.filter(({ state }) => state !== 'unreachable')).toEqual([]);
+});
+
+test('erase ends while a member is replaced, and the new member has none of the values', async () => {
+  await start([0, 1, 2]);
+  await using log = connectTo({ endpoints: [operator.cluster.directoryOf(0)], isLocal: true }, {});
+  const value = SECRET.padEnd(VALUE_BYTES_MAX);
+  for (let count = 0; count < 50; count++) await log.append('key', value);
+  await log.append('other', 'stays');
+  await operator.see(/"ok":true/, 0, 'replace_member', '2', await operator.newMember(3));
+  await operator.writeFile(0);
+  operator.cluster.start(3);
+  await until(
+    SERVES_WITHIN_MS,
+    'node 3 has a value',
+    () => (existsSync(operator.cluster.directoryOf(3)) && isOnDisk(3)) || undefined,
+  );
+  await log.erase({ key: 'key' });
+  await operator.see(/"waitsFor":null/, 3, 'members');
+  await operator.see(/^(?!.*(?:"erasing"|"behind":null))/, 3, 'status');
+  expect([0, 1, 3].filter(isOnDisk)).toEqual([]);
+  expect(await operator.type(3, 'get', 'other')).toContain('stays');
 });
 
 test('erase of _mokka/events/ removes the error texts of skipped events, and the consumer goes on', async () => {
