@@ -20,7 +20,7 @@ import { replyOfError, type ConsumerCall } from './consumerCalls';
 import { sweepRecords } from './sweepRecords';
 import { waitAtMost } from '../../system/waitAtMost';
 import { mayCover, type ErasureOrder, type OrderReach } from '../../entry/order';
-import { allOrdersOf, hasErasedEvents } from '../records/erasedRecords';
+import { allOrdersOf, hasErasedEvents, reachOf } from '../records/erasedRecords';
 import { SWEEP_WAIT_MS } from '../../limits/consumers';
 
 /** The consumers that have workers, on a leader, for one term. Any other consumer costs nothing. */
@@ -162,7 +162,9 @@ export class LeaderConsumers implements LeaderService {
     const orders = [...this.orders];
     for await (const consumer of readConsumers(node.reads, CONSUMERS_PREFIX)) {
       const { name, isLockedByLeader } = consumer;
-      const hasErased = active.get(name)?.work == null && (await hasErasedEvents(node, consumer, orders));
+      const to = active.get(name)?.work == null ? reachOf(consumer, orders) : 0;
+      // A hold reads all records anyway, and a second read would delay its first event.
+      const hasErased = isLockedByLeader ? to > 0 : await hasErasedEvents(node, consumer, to);
       if (this.isClosed) return;
       // That hold may be about to end.
       if (hasErased && active.has(name)) this.searchAllOrders(SAVE_INTERVAL_MS);

@@ -48,22 +48,24 @@ export async function untilRecordsAreDeleted(node: ConsumerNode): Promise<void> 
 
 async function firstWithErasedEvents(node: ConsumerNode): Promise<SavedConsumer | null> {
   for await (const consumer of readConsumers(node.reads, CONSUMERS_PREFIX))
-    if (await hasErasedEvents(node, consumer, [allOrdersOf(node)])) return consumer;
+    if (await hasErasedEvents(node, consumer, reachOf(consumer, [allOrdersOf(node)]))) return consumer;
   return null;
 }
 
-/** Whether the records of a consumer have events that these orders have erased. @throws RequestError */
+/** The last log up to which these orders may have erased unfinished events of a consumer; 0 if none. */
+export function reachOf({ control, needed, lockedBy }: SavedConsumer, orders: readonly OrderReach[]): number {
+  if (control === null || lockedBy !== null) return 0;
+  const to = orders.reduce((max, each) => Math.max(max, mayCover(each, control.keyPrefix) ? each.to : 0), 0);
+  return to < (needed ?? Infinity) ? 0 : to;
+}
+
+/** Whether the records of a consumer have erased events up to this log. @throws RequestError */
 export async function hasErasedEvents(
   node: ConsumerNode,
-  { name, control, progress, needed, lockedBy }: SavedConsumer,
-  orders: readonly OrderReach[],
+  { name, progress }: SavedConsumer,
+  to: number,
 ): Promise<boolean> {
-  if (control === null || progress === null || lockedBy !== null) return false;
-  const to = Math.max(
-    0,
-    ...orders.filter((each) => mayCover(each, control.keyPrefix)).map((each) => each.to),
-  );
-  if (to < (needed ?? Infinity)) return false;
+  if (progress === null || to === 0) return false;
   const records = new EventRecords(node.reads.pairs, name, progress.generation);
   const indexes = Object.values(progress.behind);
   await records.eachWaiting(({ index }) => indexes.push(index));

@@ -225,6 +225,17 @@ describe('a leader that has not seen the order', () => {
     expect([runs, await node.eventRecords()]).toEqual([['a1', 'a2'], []]);
   });
 
+  test('reads the records of a running consumer only once', async () => {
+    await node.append('a1 b1');
+    await node.start(SLOW_RETRIES, fail);
+    await erase('b');
+    const reads = jest.spyOn(EventRecords.prototype, 'eachWaiting');
+    node.mokka['leaderCalls'].close();
+    node.mokka['leaderCalls'].leaderChanged();
+    await pass(3000);
+    expect(reads).toHaveBeenCalledTimes(1);
+  });
+
   test('aborts an erased event that a worker reports', async () => {
     await node.append('a1 a2');
     const { runs } = await node.start({}, (event, context) => event.index === 1 && hang(event, context));
