@@ -110,14 +110,15 @@ test('an export of pairs that change between all pages is sorted, and as of the 
 test('an export of pairs goes on to an erasure that has taken a put between two pages', async () => {
   const source = new ChangingPairs();
   let pages = 0;
-  source.beforePage = () => void (++pages === Math.ceil(KEYS.length / PAGE) && source.write('a', undefined));
-  const { read } = source.logs;
-  jest.spyOn(source.logs, 'read').mockImplementation((...given) => {
+  // An erased put has no kv.
+  source.beforePage = () => {
+    if (++pages === Math.ceil(KEYS.length / PAGE)) source.write('a', undefined);
+  };
+  jest.spyOn(source.logs, 'read').mockImplementationOnce((...given) => {
     source.write('a', 'put');
     source.write('🗟', 'delete');
     source.erasedTo = source.entries.length;
-    jest.restoreAllMocks();
-    return read(...given);
+    return source.logs.read(...given);
   });
   const { rows, notes } = await exported(source);
   expect([rows, notes]).toEqual([rowsOf(source.puts), [expect.stringContaining(`log ${source.erasedTo}`)]]);

@@ -1,5 +1,4 @@
 import { Eraser } from '../../../../src/mokka/erasure/Eraser';
-import type { LocalLog } from '../../../../src/mokka/log/LocalLog';
 import type { ErasureStep } from '../../../../src/storage/LogStore';
 
 const NOTHING = (): void => undefined;
@@ -22,7 +21,7 @@ function turnsOf(result: ErasureStep, isAppending: boolean, count: number) {
       place: 'here',
       erasure: { orders: [], doneTo: 0, isDue: true, problem: null, step },
     },
-    log: log as LocalLog,
+    log: log as never,
     clock: { now: () => workedMs },
     logger: { error: NOTHING, warn: NOTHING, info: NOTHING, debug: NOTHING, trace: NOTHING },
     step: (work) => {
