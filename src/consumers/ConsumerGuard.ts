@@ -17,8 +17,10 @@ export class ConsumerGuard implements TrimGuard {
   /** The result of `search`, until retention has taken it. */
   private found: { readonly needed: number; readonly at: number } | null = null;
   private readonly search = new BackgroundRead(async () => {
+    // A consumer that begins after this read needs the logs from then on.
+    const next = this.node.reads.committedLogNumber + 1;
     const { needed } = await readPassed(this.node.reads, Infinity);
-    this.found = { needed, at: performance.now() };
+    this.found = { needed: Math.min(needed, next), at: performance.now() };
   });
   /** The first trimmed log for which `warnings` has not run. If its read fails, the next trim retries. */
   private unreported = Infinity;

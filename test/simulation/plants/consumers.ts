@@ -1,4 +1,7 @@
-import type { Plant } from '../simulator/Plant';
+import { ConsumerGuard } from '../../../src/consumers/ConsumerGuard';
+import { readPassed } from '../../../src/consumers/passedConsumers';
+import { BackgroundRead } from '../../../src/consumers/records/BackgroundRead';
+import { UnfitPlantError, type Plant } from '../simulator/Plant';
 
 /** The stories need stores with files. */
 const onStore = (): void => undefined;
@@ -17,6 +20,22 @@ export const trimsBeforeNeededIsKnown: Plant = {
       if (needed !== null) knownInTerm = mokka.term;
       return knownInTerm === mokka.term ? needed : Infinity;
     };
+  },
+};
+
+export const readCoversLaterLogs: Plant = {
+  name: 'read-covers-later-logs',
+  story: 'A leader that has found no consumer also trims the logs that came after that read.',
+  scenario: 'consumers-hold-logs',
+  onStore,
+  onStart(mokka) {
+    const { guard } = mokka['keptLogs'];
+    if (!(guard instanceof ConsumerGuard)) throw new UnfitPlantError('the node protects no consumers');
+    const search = new BackgroundRead(async () => {
+      const { needed } = await readPassed(mokka['nodeReads'], Infinity);
+      guard['found'] = { needed, at: performance.now() };
+    });
+    Object.assign(guard, { search });
   },
 };
 

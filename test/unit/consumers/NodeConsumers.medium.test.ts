@@ -344,6 +344,16 @@ test('retention gets the first needed log from a new read for each trim, and onl
   expect(guard.firstKept()).toBeNull();
 });
 
+test('retention keeps the logs after its read, which a consumer that begins meanwhile needs', async () => {
+  await node.appendMany(stoppedConsumer('c', 100));
+  const { guard } = consumersOf();
+  const next = (await node.lastIndex()) + 1;
+  guard.firstKept();
+  await pass(20);
+  await node.append('a1 a2');
+  expect(guard.firstKept()).toBe(next);
+});
+
 test('a trim succeeds although the consumers cannot be read, and says so', async () => {
   await node.appendMany(stoppedConsumer('c', 1));
   const { page } = consumersOf();
