@@ -115,11 +115,9 @@ test('erase ends while a member is replaced, and the new member has none of the 
   await operator.see(/"ok":true/, 0, 'replace_member', '2', await operator.newMember(3));
   await operator.writeFile(0);
   operator.cluster.start(3);
-  await until(
-    SERVES_WITHIN_MS,
-    'node 3 has a value',
-    () => (existsSync(operator.cluster.directoryOf(3)) && isOnDisk(3)) || undefined,
-  );
+  const segments = join(operator.cluster.directoryOf(3), 'log');
+  const hasBegun = () => existsSync(segments) && readdirSync(segments).length > 0;
+  await until(SERVES_WITHIN_MS, 'node 3 has some entries', () => hasBegun() || undefined);
   await log.erase({ key: 'key' });
   await operator.see(/"waitsFor":null/, 3, 'members');
   await operator.see(/^(?!.*(?:"erasing"|"behind":null))/, 3, 'status');
