@@ -8,8 +8,6 @@ export interface NodeEvents {
    * The index of the last log that this node knows to be committed; emitted at each rise, not for each log.
    */
   commit: [index: number];
-  /** @internal This many events were handed out to a worker of a consumer, or passed on to one. */
-  handOut: [count: number];
   /** Something failed, for instance a peer broke the protocol. The node keeps running. */
   error: [error: Error];
   /** The node has stopped for good; with no listener the process ends with the error. */

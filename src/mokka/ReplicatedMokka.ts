@@ -183,8 +183,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const trims = (this.trims = new TrimRequests(context, log, gate, reads, kept));
     const ofRequests = { ...context, log, election, gate, features };
     const renewals = (this.renewalRequests = new RenewalRequests(ofRequests));
-    const onEntries = (count: number): void => void this.emit('handOut', count);
-    const calls = (this.leaderCalls = new LeaderCalls({ ...ofRequests, onEntries }));
+    const calls = (this.leaderCalls = new LeaderCalls(ofRequests));
     const memberRequests = (this.memberRequests = this.newMemberRequests(context));
     const { subscriptions } = this.nodeReads;
     const readerReports = (this.readerReports = new ReaderReports(context, log, subscriptions));

@@ -15,7 +15,7 @@ import { limitNameLookups } from '../transport/nameLookup';
 import { watchedStore } from '../storage/watch/watchedStore';
 import { leave } from './leave';
 import { openServers } from './openServers';
-import { tuneByLoad, tuneByPairs } from './tuneForLoad';
+import { tuneNode } from './tuneForLoad';
 
 /**
  * The parts around a node that runs in its own process: its logger, its store, and its inputs for commands.
@@ -53,8 +53,7 @@ export class NodeProcess {
   async askCommand(mokka: TCPMokka): Promise<void> {
     const { config, logger, life } = this;
     const { index, members, dataDirectory } = config;
-    tuneByLoad(mokka);
-    tuneByPairs(() => mokka.pairCount);
+    tuneNode(() => mokka.pairCount);
     mokka.on('state', () => {
       if (mokka.state === NodeStates.LEADER) notifySupervisor({ event: 'leads' });
     });

@@ -1,25 +1,6 @@
-/** Decides when a node's process changes the flags of `system/v8Flags`. */
+/** The flags of `system/v8Flags` that a node's process sets. */
 import { MiB } from '../limits/bytes';
-import {
-  avoidFastApiCalls,
-  limitYoungGeneration,
-  optimise,
-  setHeapGrowth,
-  stopPretenuring,
-} from '../system/v8Flags';
-
-/**
- * A node is under load while it commits or hands out this many logs in this time, ms. Below that, early
- * optimising makes no add faster, and the compiler takes as much CPU as the node.
- */
-const LOAD_LOGS_MIN = 50;
-const LOAD_WINDOW_MS = 500;
-
-/**
- * Early optimising is also on during this many first commits. V8 fixes how long a function must run during
- * its first few calls. A flag that is set later would reach the code of an add only after a thousand adds.
- */
-const FIRST_COMMITS = 32;
+import { avoidFastApiCalls, limitYoungGeneration, setHeapGrowth, stopPretenuring } from '../system/v8Flags';
 
 /**
  * Under load, the young generation doubles until it holds this much. So it ends at 32 MiB, where V8
@@ -47,91 +28,30 @@ const PAIRS_A_NODE_HEAP = 160_000;
 /** How often the heap's growth is fitted to the pairs, ms. A start needs seconds to load a million. */
 const HEAP_FIT_MS = 1000;
 
-let heapGrowth = HEAP_GROWTH_MAX;
-
-/** The events of a node by which its load is measured. */
-interface Commits {
-  on(event: 'commit' | 'handOut', listener: (number: number) => void): unknown;
-}
-
 /**
- * Keeps the memory and CPU use of this process low. Call it before a node's modules are loaded, in a process
- * that runs little else.
- */
-export function tuneForIdle(): void {
-  avoidFastApiCalls();
-  optimise('usual');
-  // Nearly all objects of a start survive. V8 would conclude that the young generation is too small.
-  limitYoungGeneration(0);
-  tuneHeap();
-}
-
-/**
- * Adapts V8 in this process to the load of a node. Code is optimised within seconds, and the whole heap is
- * collected less often. Sets no flags on an unknown version of Node.js, or with MOKKA_V8_FLAGS=off.
- *
- * Call it in a process that runs little else than a node, after its modules are loaded. The code that modules
- * run once, when they load, is not worth optimising.
+ * Adapts V8's heap to the load of a node, and avoids a crash of V8. Call it once, in a process that runs little
+ * else. Sets no flags on an unknown version of Node.js, or with MOKKA_V8_FLAGS=off.
  */
 export function tuneForLoad(): void {
   avoidFastApiCalls();
-  // Most of a node's code runs only once for a batch of adds, so V8 would optimise it late.
-  optimise('early');
-  tuneHeap();
+  setHeapGrowth(HEAP_GROWTH_MAX);
+  // While adds are few, the recent entries survive many collections. V8 would conclude that all entries live
+  // long, and under a later load fill the old generation with them.
+  stopPretenuring();
 }
 
-/** Switches between {@link tuneForLoad} and {@link tuneForIdle}, as the load of a node comes and goes. */
-export function tuneByLoad(node: Commits): void {
-  let committed = 0;
-  let handedOut = 0;
-  let latest = 0;
-  let windowFrom = 0;
-  let commits = 0;
-  let isCounting = false;
-  let isEarly = false;
-  let isLoaded = false;
-  const beginWindow = (): void => {
-    windowFrom = latest;
-    isCounting = true;
-    setTimeout(endWindow, LOAD_WINDOW_MS).unref();
-  };
-  const endWindow = (): void => {
-    if (latest - windowFrom >= LOAD_LOGS_MIN) {
-      beginWindow();
-      return;
-    }
-    if (isEarly || isLoaded) tuneForIdle();
-    isCounting = isEarly = isLoaded = false;
-  };
-  const count = (): void => {
-    latest = committed + handedOut;
-    if (!isCounting) beginWindow();
-    if (++commits <= FIRST_COMMITS && !isEarly) {
-      isEarly = true;
-      optimise('early');
-    }
-    if (isLoaded || latest - windowFrom < LOAD_LOGS_MIN) return;
-    isLoaded = true;
-    tuneForLoad();
-    limitYoungGeneration(YOUNG_BYTES);
-  };
-  node.on('commit', (logNumber) => {
-    committed = logNumber;
-    count();
-  });
-  node.on('handOut', (events) => {
-    // A worker may ask for a thousand at first.
-    if (!isCounting) beginWindow();
-    handedOut += events;
-    count();
-  });
+/** Tunes a node's own process once it has started. */
+export function tuneNode(countPairs: () => number): void {
+  limitYoungGeneration(YOUNG_BYTES);
+  tuneByPairs(countPairs);
 }
 
 /**
  * Lowers the heap's growth as the pairs become more. Their keys stay in the heap, so a node would otherwise
  * keep garbage of three times their size.
  */
-export function tuneByPairs(countPairs: () => number): void {
+function tuneByPairs(countPairs: () => number): void {
+  let heapGrowth = HEAP_GROWTH_MAX;
   setInterval(() => {
     const growth = Math.max(
       HEAP_GROWTH_MIN,
@@ -141,11 +61,4 @@ export function tuneByPairs(countPairs: () => number): void {
     heapGrowth = growth;
     setHeapGrowth(growth);
   }, HEAP_FIT_MS).unref();
-}
-
-function tuneHeap(): void {
-  setHeapGrowth(heapGrowth);
-  // While adds are few, the recent entries survive many collections. V8 would conclude that all entries live
-  // long, and under a later load fill the old generation with them.
-  stopPretenuring();
 }

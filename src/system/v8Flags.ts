@@ -14,14 +14,6 @@ const KNOWN_VERSION = '26.';
 let youngObserver: PerformanceObserver | undefined;
 
 /**
- * Sets after how many calls V8 optimises a function. With fewer, the compiler costs more time than it saves:
- * 300 slows a new node. 1,000 slows one with several clients.
- */
-export function optimise(when: 'early' | 'usual'): void {
-  setFlag(`--invocation-count-for-turbofan=${when === 'early' ? 600 : 3000}`);
-}
-
-/**
  * Lets the young generation double while it holds fewer bytes than this. A running process cannot set that
  * size. It can only stop the growth, so this checks the size after each collection.
  */

@@ -29,8 +29,6 @@ export interface LeaderCallsParts extends NodeContext {
   readonly log: Pick<ReplicatedLog, 'term' | 'leads' | 'agreedLeader'>;
   readonly gate: Pick<Gate, 'refusal'>;
   readonly features: Pick<FeatureLevels, 'obstacleTo'>;
-  /** Called for each reply with entries, which is a load on this node. */
-  readonly onEntries: (count: number) => void;
 }
 
 /**
@@ -66,7 +64,7 @@ export class LeaderCalls {
         throw new RequestError('NO_LEADER', 'no leader has answered in time: try again');
       const reply = await (this.leading?.service.serve(request, signal) ??
         this.send(id, request, waitMs, signal));
-      if (reply !== null) return this.counted(reply);
+      if (reply !== null) return reply;
       await new Promise((resolve) => setTimeout(resolve, CALL_AGAIN_MS));
     }
   }
@@ -99,11 +97,6 @@ export class LeaderCalls {
     this.leading?.service.close();
     this.leading = null;
     this.sendAllAgain();
-  }
-
-  private counted(reply: Reply): Reply {
-    if (reply.entries.length > 0) this.parts.onEntries(reply.entries.length);
-    return reply;
   }
 
   private sendAllAgain(): void {
@@ -142,7 +135,7 @@ export class LeaderCalls {
     calls.set(id, serving);
     const reply = await this.leading?.service.serve(request, serving.signal);
     calls.delete(id);
-    const { content = null, entries = [] } = reply == null ? {} : this.counted(reply);
+    const { content = null, entries = [] } = reply ?? {};
     this.parts.outbox.send(from, { type: 'called', id, content, entries });
   }
 }

@@ -6,7 +6,7 @@
 const Module = require('node:module');
 const v8 = require('node:v8');
 
-/** The flags of tuneForLoad that concern the compiler. Those of the heap stay, since tests measure memory. */
+/** The flag of 0.8.0 that concerns the compiler. Those of the heap stay, since tests measure memory. */
 const OPTIMISES_EARLY = /^--invocation-count-for-turbofan=/;
 
 /** The module of warmUpVoting. */

@@ -4,16 +4,6 @@ import { join } from 'node:path';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
-/** Says how many calls of a small function V8 takes to optimise it, up to a million. */
-const COUNT_CALLS = `
-  const { tuneForLoad } = require('./dist/node/tuneForLoad.js');
-  if (process.argv[1] === 'tuned') tuneForLoad();
-  const add = (a, b) => a + b;
-  let calls = 0;
-  for (let sum = 0; calls < 1e6 && !%ActiveTierIsTurbofan(add); calls++) sum = add(sum, calls);
-  console.log(String(calls));
-`;
-
 /**
  * Collects the whole heap, 40 MB, twice; V8 says after each how far the heap may grow: some MB beside its
  * factor.
@@ -67,11 +57,6 @@ function output(flags: readonly string[], code: string, how: How): string {
   return stdout;
 }
 
-function callsUntilOptimised(how: How, before = ''): number {
-  const flags = ['--allow-natives-syntax', '--no-concurrent-recompilation', '--no-use-osr'];
-  return Number(output(flags, before + COUNT_CALLS, how));
-}
-
 /** By what the heap's size is multiplied until it is collected again; V8 alone would multiply it by 1.5. */
 function heapGrowth(how: How, before = ''): number {
   const flags = ['--expose-gc', '--trace-gc-verbose', '--heap-growing-percent=50'];
@@ -82,21 +67,18 @@ function heapGrowth(how: How, before = ''): number {
   return Number(limit) / Number(size);
 }
 
-test('a function is optimised after less than half of the usual calls', () => {
-  expect(2 * callsUntilOptimised('tuned')).toBeLessThan(callsUntilOptimised('as usual'));
-});
-
 test('the heap grows to four times its surviving data before it is collected again', () => {
   expect(heapGrowth('as usual')).toBeLessThan(2.5);
   expect(heapGrowth('tuned')).toBeGreaterThanOrEqual(4);
 });
 
-test('with a million pairs the heap grows far less, also after a change of load', () => {
+test('with a million pairs the heap grows far less', () => {
   const withPairs = `
     globalThis.setInterval = (fit) => (fit(), { unref() {} });
-    require('./dist/node/tuneForLoad.js').tuneByPairs(() => 1e6);
+    require('./dist/node/startSmall.js');
+    require('./dist/node/tuneForLoad.js').tuneNode(() => 1e6);
   `;
-  expect(heapGrowth('tuned', withPairs)).toBeLessThan(2.5);
+  expect(heapGrowth('as usual', withPairs)).toBeLessThan(2.5);
 });
 
 test('objects begin in the young generation, however long earlier ones have lived', () => {
@@ -110,54 +92,10 @@ test('objects begin in the young generation, however long earlier ones have live
   expect(output(flags, KEEP_OBJECTS, 'tuned')).toBe('young\n');
 });
 
-/**
- * Commits each number of logs in a window of its own. Prints the last flag for the young generation after
- * each.
- */
-const windowsOf = (eachLog: string) => `
-  let flag = 'none', endWindow;
-  require('v8').setFlagsFromString = (each) => (flag = /growth-factor=(.)/.exec(each)?.[1] ?? flag);
-  globalThis.setTimeout = (end) => ((endWindow = end), { unref() {} });
-  const node = new (require('events'))();
-  require('./dist/node/tuneForLoad.js').tuneByLoad(node);
-  let last = 1e6;
-  for (const logs of [25, 25, 25, 500, 500, 25, 500]) {
-    for (let at = 0; at < logs; at++) node.emit(${eachLog});
-    endWindow();
-    console.log({ 1: 'idle', 2: 'load' }[flag] ?? flag);
-  }
-`;
-
-test.each([
-  ['commits', "'commit', ++last"],
-  ['hands out', "'handOut', 1"],
-])('a node is tuned for load only while it %s many logs', (_, eachLog) => {
-  expect(output([], windowsOf(eachLog), 'tuned').trim().split('\n').join(' ')).toBe(
-    'idle idle idle load load idle load',
-  );
-});
-
-test('code that first runs for the first commits is optimised early, and later code of a quiet node is not', () => {
-  const callsAfter = (commits: number) => {
-    const before = `
-      let endWindow = () => {};
-      globalThis.setTimeout = (end) => ((endWindow = end), { unref() {} });
-      const node = new (require('events'))();
-      require('./dist/node/tuneForLoad.js').tuneByLoad(node);
-      for (let at = 1; at <= ${commits}; at++) (endWindow(), node.emit('commit', at));
-    `;
-    return callsUntilOptimised('as usual', before);
-  };
-  expect(2 * callsAfter(2)).toBeLessThan(callsAfter(40));
-});
-
 test('the young generation of a node under load grows until it holds 32 MiB', () => {
   const code = `
     require('./dist/node/startSmall.js');
-    globalThis.setTimeout = () => ({ unref() {} });
-    const node = new (require('events'))();
-    require('./dist/node/tuneForLoad.js').tuneByLoad(node);
-    for (let last = 1; last <= 100; last++) node.emit('commit', last);
+    require('./dist/node/tuneForLoad.js').tuneNode(() => 0);
     const kept = [];
     let bytes = 0;
     (function allocate(turn) {
@@ -197,16 +135,16 @@ test.each([
     Object.defineProperty(process.versions, 'node', { value: '${version}' });
     process.env.MOKKA_V8_FLAGS = '${value}';
     globalThis.setInterval = (fit) => (fit(), { unref() {} });
-    const { tuneForIdle, tuneForLoad, tuneByPairs } = require('./dist/node/tuneForLoad.js');
+    const { tuneForLoad, tuneNode } = require('./dist/node/tuneForLoad.js');
     const { limitHeap } = require('./dist/cli/process/limitHeap.js');
-    for (const tune of [tuneForIdle, tuneForLoad, () => tuneByPairs(() => 1e6), limitHeap]) {
+    for (const tune of [tuneForLoad, () => tuneNode(() => 1e6), limitHeap]) {
       let isSet = false;
       require('v8').setFlagsFromString = () => (isSet = true);
       tune();
       console.log(String(isSet));
     }
   `;
-    expect(output([], code, 'tuned')).toBe(`${setsFlags}\n`.repeat(4));
+    expect(output([], code, 'tuned')).toBe(`${setsFlags}\n`.repeat(3));
   },
 );
 
@@ -218,7 +156,7 @@ test('a tuned process survives a collection that drops optimised code during a n
 test('each kind of tuning turns fast API calls off', () => {
   const code = `
     require('v8').setFlagsFromString = console.log;
-    require('./dist/node/tuneForLoad.js').tuneForIdle();
+    require('./dist/node/startSmall.js');
     require('./dist/node/tuneForLoad.js').tuneForLoad();
     require('./dist/cli/process/limitHeap.js').limitHeap();
   `;

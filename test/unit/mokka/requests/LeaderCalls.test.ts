@@ -74,7 +74,6 @@ class Nodes {
       },
       gate: { refusal: () => null },
       features: { obstacleTo: () => this.obstacle },
-      onEntries: () => undefined,
     });
     calls.newService = () => ({
       serve: (_, signal) => new Promise((reply) => served.push({ by: name, signal, reply })),
