@@ -52,12 +52,6 @@ export const FORWARD_BYTES_WAITING_MAX = 2 * FORWARD_BYTES_IN_FLIGHT_MAX;
 export const UNANSWERED_PUSHES_MAX = 4 * FORWARDS_IN_FLIGHT_MAX;
 
 /**
- * Keys whose last logs a leader keeps track of for conditional pushes. That is many times the number of keys
- * that one sender of pushes has in flight. The keys of further pushes are searched when it is their turn.
- */
-export const WATCHED_KEYS_MAX = 1024;
-
-/**
  * A leader remembers how many pushes it has appended of at least this many ordered sequences, and at most
  * twice as many. That is one sequence for each push that a node may have in flight.
  */

@@ -36,7 +36,10 @@ export interface FlusherParts {
  * undone. One flush does it for all steps since the last flush.
  */
 export class Flusher {
-  private readonly keySearches = new FlushTurn(() => this.parts.step(this.searchKeys));
+  /** The search of the log for old pushes has turns of its own. Other pushes continue meanwhile. */
+  private readonly searches = new FlushTurn(() =>
+    this.parts.step(() => this.parts.logApi.search(KEY_STEPS_A_TURN)),
+  );
   private readonly rebuilds = new FlushTurn(() => this.parts.step(() => this.parts.log.rebuild()));
 
   constructor(private readonly parts: FlusherParts) {}
@@ -52,7 +55,7 @@ export class Flusher {
     // Both conditions must be exact. If one stayed true after a flush that did nothing, the node would flush
     // for ever.
     if (this.hasUrgentWork || this.hasOwnProposals) flushes.schedule();
-    if (logApi.isSearching) this.keySearches.schedule();
+    if (logApi.isSearching) this.searches.schedule();
     if (log.isRebuilding) this.rebuilds.schedule();
   }
 
@@ -101,21 +104,12 @@ export class Flusher {
     logApi.findCommitted();
     const now = clock.now();
     log.expirePairs(now);
+    log.leading?.checks.lastLogs.beginFlush();
     intake.step(now);
     logApi.forward();
-    if (log.searchesKeys) this.keySearches.schedule();
     readerReports.matchStaged();
     if (log.needsFlush) log.flush(clock.now());
     leaderAnswers.send();
     this.parts.wakeTicks();
-  };
-
-  /**
-   * Continues the searches of the log for keys and old pushes, in a separate turn of the event loop. Pushes
-   * that need no search continue meanwhile.
-   */
-  private readonly searchKeys = (): void => {
-    this.parts.log.searchKeys(KEY_STEPS_A_TURN);
-    this.parts.logApi.search(KEY_STEPS_A_TURN);
   };
 }

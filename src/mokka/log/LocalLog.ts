@@ -35,7 +35,6 @@ import { ReadBack } from './ReadBack';
 import { RecentEntries } from './RecentEntries';
 import { RememberedPushes } from './RememberedPushes';
 import { UncommittedBytes } from './UncommittedBytes';
-import { WatchedKeys } from './WatchedKeys';
 import { KnownOrders } from './KnownOrders';
 
 const NO_SPACE: Space = { freeBytes: 0, keptBytes: 0, isFreeing: false };
@@ -81,8 +80,6 @@ export class LocalLog {
   readonly pushEntries: PushEntries;
   readonly readBack: ReadBack;
   readonly orders = new KnownOrders();
-  /** On a leader: the last logs of the keys that conditional pushes name. */
-  readonly watchedKeys: WatchedKeys;
   private readonly recent: RecentEntries;
   private staged: Entry[] = [];
   private stagedBytes = 0;
@@ -113,7 +110,6 @@ export class LocalLog {
     this.names.load(this.writtenIndex);
     this.pushEntries = new PushEntries(this, store, this.pushes, this.names);
     this.readBack = new ReadBack(this, store, this.pushes, this.trims);
-    this.watchedKeys = new WatchedKeys(store);
     this.recent = new RecentEntries(limits);
     this.commitIndex = this.runEndAt(store.commitIndex);
     invariant(
@@ -265,6 +261,11 @@ export class LocalLog {
     return typeof found === 'number' ? found : this.hidden(found);
   }
 
+  /** Like {@link lastOfKey}, but the log that it finds may be uncommitted, or have an erased value. */
+  lastStoredOfKey(key: Buffer, below: number): Entry | number {
+    return this.store.lastOfKey(key, below);
+  }
+
   /**
    * One step of a search for the first log of a key from an index in the store on. The log that it finds may
    * be uncommitted.
@@ -396,14 +397,6 @@ export class LocalLog {
   }
 
   /**
-   * Returns whether the last log of a push's key is known, and begins a search if not: see
-   * {@link WatchedKeys.watch}.
-   */
-  watchKey(payload: Buffer, isNext: boolean): boolean {
-    return this.watchedKeys.watch(payload, this.staged, isNext);
-  }
-
-  /**
    * Returns the index up to which the first staged entries have at most `maxBytes` together. It is not inside
    * a run. It includes at least one entry, if any is staged.
    */
@@ -457,7 +450,6 @@ export class LocalLog {
   /** Drops the staged entries, because this node no longer leads in their term. */
   dropStaged(): void {
     this.uncommitted.clear();
-    this.watchedKeys.clear();
     if (this.staged.length === 0) return;
     this.staged = [];
     this.stagedBytes = 0;
@@ -627,7 +619,6 @@ export class LocalLog {
     this.recent.add(entry);
     this.staged.push(entry);
     this.stagedBytes += entry.bytes.length;
-    this.watchedKeys.staged(entry);
     this.uncommitted.add(entry.index, entry.bytes.length);
   }
 

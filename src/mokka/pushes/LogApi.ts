@@ -1,8 +1,7 @@
 import { toError } from '../../shared/errors';
 import { ConditionFailedError, type RequestError, TrimmedError } from '../../shared/requestErrors';
-import { PUSH_CHECK_MS, WATCHED_KEYS_MAX } from '../../limits/pushes';
+import { PUSH_CHECK_MS } from '../../limits/pushes';
 import { entryHasPayload, entryPushId, type Entry, type LogEntry, isErased } from '../../entry/Entry';
-import { encodePayload } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import type {
   PushApi,
@@ -65,13 +64,7 @@ const PUSH_CHECK_STEP = 1024;
 /** The part of the replicated log that LogApi uses. */
 export type PushLog = Pick<
   ReplicatedLog,
-  | 'leads'
-  | 'agreedLeader'
-  | 'agreesWithLeader'
-  | 'takesPushes'
-  | 'clusterCommitIndex'
-  | 'prepareProposal'
-  | 'prefetchKey'
+  'leads' | 'agreedLeader' | 'agreesWithLeader' | 'takesPushes' | 'clusterCommitIndex' | 'prepareProposal'
 > & {
   readonly localLog: SearchedLog &
     Pick<ReadableLog, 'identity'> & {
@@ -363,19 +356,7 @@ export class LogApi implements PushApi, PushMarks, PushSource {
     const isIndexed =
       push.since !== null && this.searches.covers(push.id, push.since) && this.parts.log.agreesWithLeader;
     if (push.isForeign || isIndexed) this.beginSearch(push);
-    else this.prefetchKey(push);
     this.parts.flushes.schedule();
-  }
-
-  /**
-   * Starts the search for the last log of the push's key, if the push has a condition on it. Meanwhile
-   * earlier pushes are sent. If there are more than WATCHED_KEYS_MAX unsent pushes, the search is not started
-   * yet.
-   */
-  private prefetchKey({ id, key, condition }: PendingPush): void {
-    if (condition?.kind !== 'ifKeyLast' || this.unsent.length > WATCHED_KEYS_MAX) return;
-    // Only the key matters here. The value may be long, and is encoded when the push is sent.
-    this.parts.log.prefetchKey({ condition, payload: encodePayload({ id, key, value: '' }) });
   }
 
   /**

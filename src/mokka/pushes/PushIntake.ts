@@ -41,7 +41,7 @@ export class PushIntake {
   private turn = 0;
 
   constructor(
-    private readonly log: Pick<ReplicatedLog, 'hasCapacity' | 'prepareProposal' | 'prefetchKey' | 'propose'>,
+    private readonly log: Pick<ReplicatedLog, 'hasCapacity' | 'prepareProposal' | 'propose'>,
     own: PushSource,
     private readonly answers: Pick<LeaderAnswers, 'proposed'>,
     private readonly limits: LogLimits,
@@ -67,7 +67,7 @@ export class PushIntake {
     if (transaction !== undefined || payloadRun(payload) !== null) checkRun(payloadsOf(push));
     let queue = this.forwarded.get(peer);
     if (queue === undefined) {
-      queue = new ForwardedQueue(this.log, this.limits);
+      queue = new ForwardedQueue(this.limits);
       this.forwarded.set(peer, queue);
       this.sources.push({ pusher: peer, pushes: queue });
     }
@@ -122,17 +122,13 @@ class ForwardedQueue implements PushSource {
   pushes = new Deque<WaitingPush>();
   private bytes = 0;
 
-  constructor(
-    private readonly log: Pick<ReplicatedLog, 'prefetchKey'>,
-    private readonly limits: LogLimits,
-  ) {}
+  constructor(private readonly limits: LogLimits) {}
 
   add(push: WaitingPush): void {
     const bytes = this.bytes + pushBytes(push);
     if (this.pushes.length >= this.limits.FORWARDS_WAITING_MAX || bytes > FORWARD_BYTES_WAITING_MAX) return;
     this.bytes = bytes;
     this.pushes.push(push);
-    this.log.prefetchKey(push);
   }
 
   nextProposal(_now: number, prepare: (push: WaitingPush) => boolean): WaitingPush | null {

@@ -194,7 +194,6 @@ export class Leader {
    */
   propose(push: Proposal, pusher: string | null): ProposalResult {
     const { log } = this;
-    if (push.condition?.kind === 'ifKeyLast') log.watchedKeys.checked(push.payload);
     const found = log.pushEntries.indexOf(push.id);
     const refused = found === undefined ? this.checks.refusalOf(push) : null;
     if (refused !== null) return refused;

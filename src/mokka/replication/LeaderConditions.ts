@@ -1,10 +1,10 @@
-import { EntryKind, KEY_AT, keyEnd } from '../../entry/Entry';
 import { keyTextOf } from '../../entry/payload';
 import { invariant } from '../../shared/errors';
 import { ConditionSearch, type CheckedState } from '../log/ConditionSearch';
 import type { LocalLog } from '../log/LocalLog';
 import type { PushedTransaction } from '../messages/LogMessage';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
+import type { LastLogs } from './LastLogs';
 import type { FailedCondition } from './Proposal';
 
 /**
@@ -13,17 +13,11 @@ import type { FailedCondition } from './Proposal';
  */
 export class LeaderConditions {
   private readonly searches = new WeakMap<PushedTransaction, ConditionSearch>();
-  /**
-   * The last log number of each key among the entries after `stagedAfter`, up to `stagedTo`. These entries
-   * are not in the store yet.
-   */
-  private readonly staged = new Map<string, number>();
-  private stagedAfter = 0;
-  private stagedTo = 0;
 
   constructor(
     private readonly log: LocalLog,
     private readonly pairs: Pick<LeaderPairs, 'logNumberOf'>,
+    private readonly lastLogs: Pick<LastLogs, 'stagedOf'>,
   ) {}
 
   /**
@@ -45,7 +39,7 @@ export class LeaderConditions {
       lastLogNumber: log.lastLogNumber,
       floor: log.comingFloor,
       pairOf: (key) => this.pairs.logNumberOf(key),
-      unsearchedLogOf: (key) => this.lastStaged(key),
+      unsearchedLogOf: (key) => this.lastLogs.stagedOf(keyTextOf(key)),
     };
     const found = this.searchOf(transaction).unmetIn(state);
     if (found === null) return null;
@@ -59,19 +53,5 @@ export class LeaderConditions {
     if (search === undefined)
       this.searches.set(transaction, (search = new ConditionSearch(transaction.conditions, this.log)));
     return search;
-  }
-
-  private lastStaged(key: Buffer): number {
-    const { log, staged } = this;
-    if (this.stagedAfter !== log.writtenIndex) {
-      staged.clear();
-      this.stagedAfter = this.stagedTo = log.writtenIndex;
-    }
-    while (this.stagedTo < log.lastIndex) {
-      const entry = log.entryAt(++this.stagedTo);
-      if (entry?.kind === EntryKind.Log)
-        staged.set(entry.bytes.toString('latin1', KEY_AT, keyEnd(entry.bytes)), entry.logNumber);
-    }
-    return staged.get(keyTextOf(key)) ?? 0;
   }
 }

@@ -8,6 +8,7 @@ import { payloadsOf } from '../log/PushEntries';
 import type { PairCondition } from '../messages/pushCondition';
 import type { LeaderLevel } from '../pairs/LeaderLevel';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
+import { LastLogs } from './LastLogs';
 import { LeaderConditions } from './LeaderConditions';
 import { featureOf, type FailedCondition, type Proposal, type ProposalResult } from './Proposal';
 import { spareOf, type QuorumRoom } from './QuorumRoom';
@@ -19,6 +20,7 @@ import { HIDDEN_RECORDS, type StoredFeature } from '../members/ClusterLevel';
  * Conditions).
  */
 export class PushChecks {
+  readonly lastLogs: LastLogs;
   private readonly conditions: LeaderConditions;
   private readonly counted: CountedLogs;
 
@@ -28,7 +30,8 @@ export class PushChecks {
     private readonly level: LeaderLevel,
     private readonly room: QuorumRoom,
   ) {
-    this.conditions = new LeaderConditions(log, pairs);
+    this.lastLogs = new LastLogs(log);
+    this.conditions = new LeaderConditions(log, pairs, this.lastLogs);
     this.counted = new CountedLogs(log, pairs);
   }
 
@@ -47,7 +50,7 @@ export class PushChecks {
 
   /**
    * Starts or continues to get what the leader needs to check a push. Returns whether it has all of that.
-   * A condition on a key needs the key's last log, which `WatchedKeys` searches for. It also needs all trims
+   * A condition on a key needs the key's last log, which `LastLogs` searches for. It also needs all trims
    * in the log, and each call searches further for them.
    */
   prepare(push: Proposal): boolean {
@@ -58,7 +61,7 @@ export class PushChecks {
     const feature = this.featureOf(push);
     if (feature === null)
       return (
-        condition?.kind !== 'ifKeyLast' || (log.watchKey(push.payload, true) && log.readBack.findOlderTrims())
+        condition?.kind !== 'ifKeyLast' || (this.lastLogs.of(push) !== null && log.readBack.findOlderTrims())
       );
     if (push.transaction !== undefined && !this.conditions.search(push.transaction)) return false;
     if (level.allows(feature)) return true;
@@ -112,18 +115,15 @@ export class PushChecks {
     return since === null && (names.find(id.session) ?? 0) >= pushes.firstIndex;
   }
 
-  private checkConditions({
-    condition,
-    payload,
-    transaction,
-  }: Proposal): FailedCondition | 'NO_LEADER' | null {
+  private checkConditions(push: Proposal): FailedCondition | 'NO_LEADER' | null {
+    const { condition, payload, transaction } = push;
     if (transaction !== undefined) return this.conditions.failedBy(transaction);
     if (condition === null) return null;
     switch (condition.kind) {
       case 'ifLast':
         return this.failedByLast(condition.logNumber);
       case 'ifKeyLast':
-        return this.failedByKey(condition.logNumber, payload);
+        return this.failedByKey(condition.logNumber, push);
       case 'ifIndex':
       case 'ifPresent':
         return this.failedByPair(condition, payload);
@@ -182,13 +182,12 @@ export class PushChecks {
    * A trim counts from its entry on, even if this node has not carried it out. Otherwise a later leader with
    * an older floor would store a push that this one has refused.
    */
-  private failedByKey(wanted: number, payload: Buffer): FailedCondition | null {
+  private failedByKey(wanted: number, push: Proposal): FailedCondition | null {
     const { log } = this;
-    const last = log.watchedKeys.lastOf(payload);
+    const last = this.lastLogs.of(push);
     invariant(last !== null, () => 'a push is judged by a key whose last log is not known');
     const floor = log.comingFloor;
-    if (last === 'trimmed' || (floor > 0 && last <= floor))
-      return wanted === floor ? null : this.trimmedCondition(floor);
+    if (floor > 0 && last <= floor) return wanted === floor ? null : this.trimmedCondition(floor);
     return last === wanted ? null : this.failedCondition(wanted, last);
   }
 

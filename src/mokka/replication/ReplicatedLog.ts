@@ -232,24 +232,6 @@ export class ReplicatedLog {
   }
 
   /**
-   * A push came that will be proposed after others. If it has a condition on its key, the search for the
-   * key's last log may begin.
-   */
-  prefetchKey({ condition, payload }: Pick<Proposal, 'condition' | 'payload'>): void {
-    if (condition?.kind === 'ifKeyLast' && this.leading !== null) this.localLog.watchKey(payload, false);
-  }
-
-  /** Whether {@link searchKeys} has something to do. */
-  get searchesKeys(): boolean {
-    return this.localLog.watchedKeys.isSearching;
-  }
-
-  /** Searches for the last logs of keys, in at most this number of steps. */
-  searchKeys(steps: number): void {
-    this.localLog.watchedKeys.search(steps);
-  }
-
-  /**
    * Stages a push, finds its existing entry, or refuses it: see {@link Leader.propose}. A node that does not
    * lead returns NO_LEADER.
    */

@@ -50,9 +50,9 @@ export const conditionBeforeRetry: Plant = {
 export const keyBeforeTail: Plant = {
   name: 'key-before-tail',
   story:
-    'A push that names the last log of its key is judged by the store alone, without what came since the search began.',
+    'A push that names the last log of its key is judged by the store alone, without the entries of the same flush.',
   onStart(mokka) {
-    localLogOf(mokka).watchedKeys.staged = () => undefined;
+    plantInLeaders(mokka, ({ checks }) => (checks.lastLogs.stagedOf = () => 0));
   },
 };
 

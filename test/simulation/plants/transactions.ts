@@ -68,7 +68,7 @@ export const conditionBeforeStaged: Plant = {
   story: 'A leader checks a missing key without the entries of the same flush.',
   needsTransactions: true,
   onStart(mokka) {
-    plantInLeaders(mokka, ({ checks }) => (checks['conditions']['lastStaged'] = () => 0));
+    plantInLeaders(mokka, ({ checks }) => (checks.lastLogs.stagedOf = () => 0));
   },
 };
 

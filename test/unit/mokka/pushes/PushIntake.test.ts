@@ -30,7 +30,6 @@ function intakeWith(own: number[] = []): {
   proposed: string[];
   step: (room: number) => void;
   unknown: Set<number>;
-  foreseen: number[];
   /** As in `proposed`: whose push each result was reported for. */
   reported: string[];
 } {
@@ -43,12 +42,8 @@ function intakeWith(own: number[] = []): {
     },
     /** Nonces of pushes that ask for what is not known yet. */
     unknown: new Set<number>(),
-    foreseen: [] as number[],
     prepareProposal({ payload }: Pick<Proposal, 'payload'>): boolean {
       return !this.unknown.has(payloadId(payload).nonce);
-    },
-    prefetchKey({ payload }: Pick<Proposal, 'payload'>): void {
-      this.foreseen.push(payloadId(payload).nonce);
     },
     propose({ id }: Proposal, pusher: string | null): Refusal {
       this.room--;
@@ -63,7 +58,7 @@ function intakeWith(own: number[] = []): {
       return nonce === undefined ? null : { id: { session: SESSION, nonce }, ...push };
     },
   };
-  const { unknown, foreseen } = log;
+  const { unknown } = log;
   const answers = {
     proposed: (pusher: string | null, { id }: Proposal): void => {
       reported.push(`${pusher ?? 'own'}${id.nonce}`);
@@ -74,7 +69,7 @@ function intakeWith(own: number[] = []): {
     log.room = given;
     intake.step(0);
   };
-  return { intake, proposed, step, unknown, foreseen, reported };
+  return { intake, proposed, step, unknown, reported };
 }
 
 test('each node has its turn, whatever waits of another, and each node’s pushes keep their order', () => {
@@ -131,11 +126,10 @@ test('a node that leads no more forgets the pushes of others', () => {
 });
 
 test('a push whose key is still searched for delays only the later pushes of its own node', () => {
-  const { intake, proposed, step, unknown, foreseen } = intakeWith();
+  const { intake, proposed, step, unknown } = intakeWith();
   unknown.add(2);
   for (const nonce of [1, 2, 3]) intake.take('a', pushOf(nonce));
   for (const nonce of [4, 5]) intake.take('b', pushOf(nonce));
-  expect(foreseen).toEqual([1, 2, 3, 4, 5]);
   step(10);
   step(10);
   expect(proposed.sort()).toEqual(['a1', 'b4', 'b5']);
@@ -153,7 +147,7 @@ test.each([
   const failure = { lastLogNumber: 5, checkedAtIndex: 5 };
   const propose = jest.fn(({ id }: Proposal) => (fails ? failure : entryOf(id, 'v')));
   const prepareProposal = jest.fn(() => true);
-  const log = { hasCapacity: true, prepareProposal, prefetchKey: () => undefined, propose };
+  const log = { hasCapacity: true, prepareProposal, propose };
   const intake = new PushIntake(log, { nextProposal: () => null }, { proposed: () => undefined }, LOG_LIMITS);
   for (const position of [0, 1]) {
     intake.take('a', pushOf(position), { sequence: 1, position, committed: 0 });

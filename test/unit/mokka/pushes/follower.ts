@@ -58,7 +58,6 @@ export function follower(
       return clusterCommitIndex;
     },
     prepareProposal: () => true,
-    prefetchKey: () => undefined,
     localLog: {
       identity: IDENTITY,
       get commitIndex() {

@@ -39,7 +39,6 @@ class Leader {
     isKnown: true,
     prepareProposal: ({ condition }: Proposal): boolean =>
       condition?.kind !== 'ifKeyLast' || this.log.isKnown,
-    prefetchKey: (): void => undefined,
     propose: ({ since, condition }: Proposal): ProposalResult => {
       this.proposed.push({ since, condition });
       return this.result;

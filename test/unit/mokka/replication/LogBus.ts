@@ -171,7 +171,7 @@ export class LogBus {
       payload: encodePayload({ id, key, value }),
     };
     const push = { ...forwarded, id, condition: decodeCondition(forwarded) };
-    while (!this.log(leader).prepareProposal(push)) this.log(leader).searchKeys(1);
+    while (!this.log(leader).prepareProposal(push)) this.log(leader).leading?.checks.lastLogs.beginFlush();
     const result = this.log(leader).propose(push, pusher);
     if (typeof result === 'string') outcome.refused.push(result);
     else if (isFailedCondition(result)) outcome.failed.push(result);

@@ -152,7 +152,7 @@ test('a search that has stopped before a log of its key finds it when it goes on
 test('while a leader searches for older trims, ifNoLogAfter waits, and ifIndex does not', () => {
   const { localLog } = filled().log('a');
   jest.spyOn(localLog.readBack, 'findOlderTrims').mockReturnValue(false);
-  const leader = new LeaderConditions(localLog, { logNumberOf: () => 0 });
+  const leader = new LeaderConditions(localLog, { logNumberOf: () => 0 }, { stagedOf: () => 0 });
   const isReady = (condition: Condition) =>
     leader.search({ later: [], conditions: encodeConditions([condition]) });
   expect([isReady({ key: 'k0', ifNoLogAfter: 5 }), isReady({ key: 'k0', ifIndex: 1 })]).toEqual([

@@ -213,7 +213,7 @@ test('a transaction is not sent while a member cannot keep it, and a put is', as
 describe('a leader', () => {
   function intakeOf() {
     const propose = jest.fn(() => 'NO_LEADER' as const);
-    const log = { hasCapacity: true, prepareProposal: () => true, prefetchKey: () => undefined, propose };
+    const log = { hasCapacity: true, prepareProposal: () => true, propose };
     const intake = new PushIntake(
       log,
       { nextProposal: () => null },
