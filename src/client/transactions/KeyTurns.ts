@@ -1,4 +1,5 @@
 import { CLIENT_TURN_ROUND_TRIPS, CLIENT_WASTED_ROUND_TRIPS_MAX } from '../clientLimits';
+import { onTimeout } from '../waits';
 import type { PairRead } from './Read';
 
 /**
@@ -54,6 +55,8 @@ export class KeyTurns {
   private readonly firstAttempts = new Set<Waiter>();
   /** The key's pair after the last commit, and when that was confirmed, monotonic ms. */
   private last: { readonly pair: PairRead; readonly at: number } | null = null;
+  /** The gets that wait for the holder's commit: see {@link nextPair}. */
+  private readonly bystanders = new Set<(pair: PairRead | null) => void>();
   /** The time of the last read, or of a quicker commit since. */
   private roundTripMs = 0;
   /** The commits since the last read that left other clients no time. */
@@ -97,6 +100,7 @@ export class KeyTurns {
     this.queueOf(waiter).delete(waiter);
     waiter.wake();
     if (this.holder !== waiter) return;
+    this.answerBystanders(null);
     this.wastedRoundTrips += wastedRoundTrips;
     if (this.wastedRoundTrips >= CLIENT_WASTED_ROUND_TRIPS_MAX) this.close();
     this.passOn();
@@ -108,7 +112,30 @@ export class KeyTurns {
    */
   lastPair(calledAt: number, askedAt: number): PairRead | null {
     const { last } = this;
-    return last !== null && calledAt < last.at && askedAt <= last.at + this.turnMs ? last.pair : null;
+    if (last !== null && calledAt < last.at && askedAt <= last.at + this.turnMs)
+      return { ...last.pair, isAssumed: true };
+    // The holder reads the key, so no commit is near.
+    this.last = null;
+    this.answerBystanders(null);
+    return null;
+  }
+
+  /**
+   * The pair that the holder is about to commit, for a get out of turn. That commit is sent after the get's
+   * call, so it confirms the pair as a read would. Callers that begin their next transaction at once then
+   * cost no reads. Returns null if no commit is near. Resolves with null if none comes within a turn's time.
+   */
+  nextPair(): Promise<PairRead | null> | null {
+    if (this.holder === null || !this.hasJustCommitted || this.gapMs !== null) return null;
+    return new Promise((resolve) => {
+      const answer = (pair: PairRead | null): void => {
+        cancel();
+        this.bystanders.delete(answer);
+        resolve(pair);
+      };
+      const cancel = onTimeout(this.turnMs, () => answer(null));
+      this.bystanders.add(answer);
+    });
   }
 
   /** The holder has read the key from a node, which took this time. */
@@ -119,14 +146,14 @@ export class KeyTurns {
 
   /** The holder sends a commit that changes the key. */
   committing(): void {
-    const { last } = this;
-    if (last !== null && performance.now() - last.at <= this.roundTripMs / 2) this.commitsInARow++;
+    if (this.hasJustCommitted) this.commitsInARow++;
     this.last = null;
   }
 
   /** The holder's commit is confirmed after this time. `pair` is null if it has only appended to the key. */
   committed(pair: PairRead | null, ms: number): void {
     const at = performance.now();
+    this.answerBystanders(pair);
     this.last = pair === null || at < this.sharedUntil ? null : { pair, at };
     this.roundTripMs = Math.min(this.roundTripMs, ms);
     this.wastedRoundTrips = Math.max(0, this.wastedRoundTrips - 1);
@@ -139,6 +166,15 @@ export class KeyTurns {
   noteCommit(readIndex: number, index: number): void {
     if (readIndex > this.ownIndex) this.sharedUntil = performance.now() + CLIENT_SHARED_KEY_MS;
     this.ownIndex = index;
+  }
+
+  /** Whether the last commit has left no time for a read yet, and the next one is not sent. */
+  private get hasJustCommitted(): boolean {
+    return this.last !== null && performance.now() - this.last.at <= this.roundTripMs / 2;
+  }
+
+  private answerBystanders(pair: PairRead | null): void {
+    for (const answer of this.bystanders) answer(pair);
   }
 
   private queueOf({ isRetry }: Waiter): Set<Waiter> {

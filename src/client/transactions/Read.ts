@@ -52,5 +52,5 @@ export function pairAfter(
   const { kv, log, index, createdAt, ttlMs } = last;
   const pair = { key, value: log.value.value, index, createdAt, ...(ttlMs !== undefined && { ttlMs }) };
   const asOf = { index: logs.at(-1)?.index ?? index, identity };
-  return { ...pairRead(key, kv === 'put' ? pair : null, asOf), isAssumed: true };
+  return pairRead(key, kv === 'put' ? pair : null, asOf);
 }

@@ -64,6 +64,8 @@ export class TransactionReads {
     const send = (): Promise<PairRead> => this.read(key, this.limit);
     const inTurn = this.inTurn(key, send, (turn) => turn.pair(send));
     if (inTurn !== null) return inTurn;
+    const next = key === this.keyOutOfTurn ? this.reader?.contended.turnsOf(key)?.nextPair() : null;
+    if (next) return next.then((pair) => pair ?? send());
     const expectedKeys = this.reader?.plan.expectedKeys ?? [];
     const isAhead = this.together !== null;
     if (expectedKeys.length > 1 && expectedKeys.includes(key))

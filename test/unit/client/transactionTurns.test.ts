@@ -182,6 +182,39 @@ describe('the first run of a transaction', () => {
     expect(await besideWriters(work)).toMatchObject({ runs: 1, ms });
   });
 
+  test('needs no read if it begins between two commits of others, and gets the pair of the second', async () => {
+    const first = call(add);
+    const after = (work: Work) => first.then(() => call(work));
+    const { results, ms } = await together(first, add, after(read), after(add));
+    expect([results, ms[2]]).toEqual([[0, 1, 2, 2], 10]);
+    expect(store.requests).toEqual(['get', 'get', 'commit', 'commit', 'commit']);
+  });
+
+  test.each<[string, Work, number]>([
+    ['throws', (tx, run) => (run === 1 ? add(tx, run) : addAndThrow(tx, run)), 20],
+    ['is slow', adding('a', (_, run) => run === 2 && wait(500)), 50],
+  ])('reads from a node if it begins after a commit, and the next writer %s', async (_, next, readerMs) => {
+    const first = call(add);
+    const { results, ms } = await together(
+      first,
+      next,
+      first.then(() => call(read)),
+    );
+    expect(results[2]).toBe(1);
+    expect(ms[2]).toBeLessThanOrEqual(readerMs);
+  });
+
+  test('reads from a node if the next commit takes longer than a turn', async () => {
+    const first = call(add);
+    const reading = first.then(() => {
+      store.roundTripMs = 500;
+      setTimeout(() => (store.roundTripMs = 10), 1);
+      return call(read);
+    });
+    const { results, ms } = await together(first, add, reading);
+    expect([results[2], ms[2]]).toEqual([1, 50]);
+  });
+
   test('is the only one if it reads out of turn, and catches the error of too many writes', async () => {
     const work: Work = (tx) =>
       get(tx)
