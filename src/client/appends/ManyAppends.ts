@@ -28,7 +28,7 @@ export type AppendOf = (
 
 /**
  * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is
- * in flight, and the next is ready. The first failure cancels all later logs synchronously, so none of them
+ * in flight, and the next is ready or sent ahead. The first failure cancels all later logs synchronously, so none of them
  * is sent without the failed log.
  */
 export class ManyAppends {

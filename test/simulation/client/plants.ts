@@ -21,7 +21,9 @@ import { Subscriptions } from '../../../src/mokka/requests/Subscriptions';
 import { plantField } from '../plants/inside';
 import { CONSUMER_PLANTS } from './consumers/plants';
 import { LOCK_PLANTS } from './lockPlants';
-import { wrap, type ClientPlant, type Undo } from './wrap';
+import { undoAll, wrap, type ClientPlant, type Undo } from './wrap';
+import { KeyTurns } from '../../../src/client/transactions/KeyTurns';
+import type { PairRead } from '../../../src/client/transactions/Read';
 
 export type { ClientPlant };
 
@@ -112,6 +114,18 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
     plant: () =>
       wrap(NodeRequests.prototype, 'failOver', (failOver, _, first, work) =>
         failOver(first, { ...work, onDoubt: () => undefined }),
+      ),
+  },
+  {
+    name: 'ahead-not-in-doubt',
+    story: 'An append that is sent ahead counts as unsent at its deadline.',
+    rule: 'Refusal',
+    plant: () =>
+      wrap(
+        AppendQueue.prototype as unknown as { mayBeStored: AppendQueue['mayBeStored'] },
+        'mayBeStored',
+        (mayBeStored, queue, append) =>
+          mayBeStored(append) && !(queue as unknown as AppendQueue)['current']?.ahead.includes(append),
       ),
   },
   {
@@ -284,6 +298,21 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
         const { found, condition, asOf, from } = await pair(key);
         return { found, condition, asOf, from };
       }),
+  },
+  {
+    name: 'bystander-gets-last-commit',
+    story: 'A get out of turn is answered by the commit before its call, and not by the next one.',
+    rule: 'Transactions',
+    plant: () => {
+      const lastPairs = new WeakMap<KeyTurns, PairRead | null>();
+      return undoAll([
+        wrap(KeyTurns.prototype, 'committed', (committed, turns, pair, ms) => {
+          lastPairs.set(turns, pair);
+          committed(pair, ms);
+        }),
+        wrap(KeyTurns.prototype, 'nextPair', (_, turns) => Promise.resolve(lastPairs.get(turns) ?? null)),
+      ]);
+    },
   },
   {
     name: 'read-ahead-unchecked',
