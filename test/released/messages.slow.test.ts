@@ -230,7 +230,7 @@ const SAMPLES: {
   ],
   confirm: [
     [{ type: 'confirm', id: 9, votesInTerm: 7 }, '93 06 09 07'],
-    [{ type: 'confirm', id: 9 }, '93 06 09 c0'],
+    [{ type: 'confirm', id: 9, votesInTerm: undefined }, '93 06 09 c0'],
   ],
   filters: [[{ type: 'filters', hashes: Buffer.from('e40c292c', 'hex') }, '92 17 c404 e40c292c']],
   askTerm: [[{ type: 'askTerm', term: 7, round: 300 }, '93 15 07 cd012c']],

@@ -14,7 +14,7 @@ import { MEMBER_CHANGES_WAITING_MAX } from '../../limits/election';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import type { NodeContext } from '../context';
 import type { Members } from '../members/Members';
-import type { ChangeMembersMessage, MembersChangedMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 import type { Gate } from '../pushes/NewPushes';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { NodeReads } from '../requests/NodeReads';
@@ -64,7 +64,7 @@ export class MemberRequests implements MemberApi {
    */
   private lastId = randomBytes(6).readUIntBE(0, 6);
   /** On the leader: its answers to the last requests, by node and id. null: the request waits. */
-  private readonly answers = new Map<string, MembersChangedMessage | null>();
+  private readonly answers = new Map<string, MessageOf<'membersChanged'> | null>();
 
   constructor(private readonly parts: MemberRequestsParts) {}
 
@@ -104,7 +104,7 @@ export class MemberRequests implements MemberApi {
    * Handles a request that a follower has forwarded to this node, or the leader's response to a request of
    * this node.
    */
-  receive(from: string, message: ChangeMembersMessage | MembersChangedMessage): void {
+  receive(from: string, message: MessageOf<'changeMembers' | 'membersChanged'>): void {
     const { members, outbox, log } = this.parts;
     if (message.type === 'membersChanged') {
       if (from === log.leader) this.answered(message);
@@ -129,7 +129,7 @@ export class MemberRequests implements MemberApi {
     from: string | null,
     id: number,
     change: MemberChange,
-    reply: (answer: MembersChangedMessage) => void,
+    reply: (answer: MessageOf<'membersChanged'>) => void,
   ): void {
     const { answers, parts } = this;
     const name = `${from} ${id}`;
@@ -194,7 +194,7 @@ export class MemberRequests implements MemberApi {
     }
   }
 
-  private answered({ id, version, refusal }: MembersChangedMessage): void {
+  private answered({ id, version, refusal }: MessageOf<'membersChanged'>): void {
     if (refusal === null) {
       for (const each of this.waiting) if (each.id === id) each.savedAs ??= version;
       return;

@@ -4,7 +4,7 @@ import { SLEEP_MS_MAX } from '../../limits/election';
 import { compareRegisters } from '../../storage/MemberRegister';
 import { counts } from '../members/Members';
 import { PacketType, versionOf, type ElectionPacket, type PacketOf } from '../messages/ElectionPacket';
-import type { AskTermMessage, InTermMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 import { Ballot } from './Ballot';
 import type { ElectionNode, ElectionParts } from './ElectionNode';
 import { ElectionTimer } from './ElectionTimer';
@@ -218,7 +218,7 @@ export class Election {
    * Responds to a leader that confirms its leadership for reads. A replaced leader gets no response. It
    * learns the new term from the responses to its heartbeats.
    */
-  answerRound(from: string, { term, round }: AskTermMessage): void {
+  answerRound(from: string, { term, round }: MessageOf<'askTerm'>): void {
     if (from !== this.node.leader || term !== this.ballot.term) return;
     const { outbox, incarnation } = this.parts;
     outbox.send(from, { type: 'inTerm', term, round, incarnation, voter: this.ballot.mayVote });
@@ -226,7 +226,7 @@ export class Election {
   }
 
   /** Handles a follower's response to `askTerm`, with which this leader confirms its leadership for reads. */
-  roundAnswered(from: string, answer: InTermMessage): void {
+  roundAnswered(from: string, answer: MessageOf<'inTerm'>): void {
     if (answer.term === this.node.term) this.leadership?.answered(from, answer, this.now);
   }
 

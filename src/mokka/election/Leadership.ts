@@ -1,6 +1,6 @@
 import { SLOW_WRITE_MS_MAX } from '../../limits/disk';
 import { PacketType, type PacketOf } from '../messages/ElectionPacket';
-import type { InTermMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 import type { ElectionParts } from './ElectionNode';
 import { LeaderContact } from './LeaderContact';
 import { WRITES_IN_A_ROW } from './WriteTimes';
@@ -90,7 +90,7 @@ export class Leadership {
   }
 
   /** A follower answered a round of this term. */
-  answered(peer: string, answer: Omit<InTermMessage, 'type' | 'term'>, now: number): void {
+  answered(peer: string, answer: Omit<MessageOf<'inTerm'>, 'type' | 'term'>, now: number): void {
     this.contact.heard(peer, answer, now);
     if (this.contact.wantsRound) this.ask(this.contact.nextToAsk, now);
   }

@@ -8,7 +8,7 @@ import { RequestError } from '../../shared/requestErrors';
 import type { NodeContext } from '../context';
 import { ERASURE } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
-import type { EraseMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 import type { Gate } from '../pushes/NewPushes';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { PairReads } from '../requests/PairReads';
@@ -75,7 +75,7 @@ export class ErasureRequests implements ErasureApi {
   }
 
   /** On a leader: appends an order, unless its sender will see an equal one. */
-  receive({ order, after }: Omit<EraseMessage, 'type'>): void {
+  receive({ order, after }: Omit<MessageOf<'erase'>, 'type'>): void {
     const { leading, takesPushes, localLog } = this.parts.log;
     if (!takesPushes || order.to > localLog.lastLogNumber) return;
     if (localLog.orders.indexesOf(order).every((index) => index <= after)) leading?.proposeOrder(order);

@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { ProtocolError } from '../../shared/errors';
-import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { memberRegister, NO_REGISTER, type RegisterVersion } from '../../storage/MemberRegister';
-import { describeIssues, incarnation } from './fields';
+import { describeIssues, incarnation, entryNumber, number } from './fields';
 import { KiB } from '../../limits/bytes';
 
 /**
@@ -42,9 +41,6 @@ export const PacketType = {
   MEMBERS: 26,
 } as const;
 
-const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-/** A term or index. It must fit into an entry. */
-const entryNumber = wholeNumber.max(ENTRY_NUMBER_MAX);
 const publicKey = z.string().regex(/^[0-9a-f]{130}$/);
 /** A version as in package.json. The longest one has a date and the hash of a commit. */
 const version = z.string().regex(/^[0-9A-Za-z.+-]{1,128}$/);
@@ -77,10 +73,10 @@ const senderState = {
   lastTerm: entryNumber,
   lastPosition: entryNumber,
   votes: z.boolean(),
-  writeMs: wholeNumber,
+  writeMs: number,
   version: version.optional(),
-  level: wholeNumber.min(1).optional(),
-  members: z.tuple([entryNumber, wholeNumber]).optional(),
+  level: number.min(1).optional(),
+  members: z.tuple([entryNumber, number]).optional(),
   savesNoMembers: z.boolean().optional(),
   keepsNoPairs: z.boolean().optional(),
   keepsNoRuns: z.boolean().optional(),
@@ -91,7 +87,7 @@ const senderState = {
   erasing: z
     .array(
       z.object({
-        node: wholeNumber,
+        node: number,
         erasedTo: entryNumber,
         state: z.enum(['working', 'blocked', 'unreachable']),
       }),
@@ -101,8 +97,8 @@ const senderState = {
   disksFull: z.boolean().optional(),
   keepsLogs: z.boolean().optional(),
   trimsTo: entryNumber.optional(),
-  clockPauseMs: wholeNumber.optional(),
-  clockPauseId: wholeNumber.optional(),
+  clockPauseMs: number.optional(),
+  clockPauseId: number.optional(),
 };
 
 /** The leader that the sender follows, or the sender itself if it leads. Only `info` uses this. */
@@ -117,70 +113,31 @@ const header = {
     .max(512)
     .regex(/^\d{1,16}:[0-9a-f]{2,130}:[0-9a-f]{1,130}$/)
     .nullable(),
-  timestamp: wholeNumber,
+  timestamp: number,
 };
 
 /** A number that the sender chooses and the answer repeats. */
-const round = wholeNumber;
+const round = number;
+
+function packet<Type extends number, Data extends z.ZodRawShape>(type: Type, data: Data) {
+  return z.object({ ...header, type: z.literal(type), data: z.object({ ...senderState, ...data }) });
+}
+
+const signature = z.string().regex(/^[0-9a-f]{1,64}$/);
 
 const packetSchema = z.discriminatedUnion('type', [
-  z.object({
-    ...header,
-    type: z.literal(PacketType.HEARTBEAT),
-    // `pauseMs`: the next heartbeat comes this much later than usual. See Leadership.
-    data: z.object({ ...senderState, round, pauseMs: wholeNumber.optional() }),
-  }),
-  z.object({
-    ...header,
-    type: z.literal(PacketType.VOTE),
-    data: z.object({ ...senderState, nonce: wholeNumber }),
-  }),
-  z.object({
-    ...header,
-    type: z.literal(PacketType.VOTED),
-    data: z.object({
-      ...senderState,
-      nonce: wholeNumber,
-      signature: z
-        .string()
-        .regex(/^[0-9a-f]{1,64}$/)
-        .nullable(),
-    }),
-  }),
-  z.object({ ...header, type: z.literal(PacketType.PRE_VOTE), data: z.object({ ...senderState, round }) }),
-  z.object({
-    ...header,
-    type: z.literal(PacketType.PRE_VOTED),
-    data: z.object({ ...senderState, round, agrees: z.boolean(), leader }),
-  }),
-  z.object({
-    ...header,
-    type: z.literal(PacketType.HEARD),
-    // For 0.8.0: its leader pauses its heartbeats only if all followers send `knowsPauses`.
-    data: z.object({
-      ...senderState,
-      round,
-      incarnation,
-      voter: z.boolean(),
-      knowsPauses: z.boolean().optional(),
-    }),
-  }),
-  z.object({
-    ...header,
-    type: z.literal(PacketType.HELLO),
-    data: z.object({ ...senderState, incarnation, round, termAtLeast: entryNumber }),
-  }),
-  z.object({
-    ...header,
-    type: z.literal(PacketType.HELLO_ANSWER),
-    data: z.object({ ...senderState, incarnation, round, leader }),
-  }),
-  z.object({ ...header, type: z.literal(PacketType.HANDOVER), data: z.object(senderState) }),
-  z.object({
-    ...header,
-    type: z.literal(PacketType.MEMBERS),
-    data: z.object({ ...senderState, register: memberRegister }),
-  }),
+  // `pauseMs`: the next heartbeat comes this much later than usual. See Leadership.
+  packet(PacketType.HEARTBEAT, { round, pauseMs: number.optional() }),
+  packet(PacketType.VOTE, { nonce: number }),
+  packet(PacketType.VOTED, { nonce: number, signature: signature.nullable() }),
+  packet(PacketType.PRE_VOTE, { round }),
+  packet(PacketType.PRE_VOTED, { round, agrees: z.boolean(), leader }),
+  // For 0.8.0: its leader pauses its heartbeats only if all followers send `knowsPauses`.
+  packet(PacketType.HEARD, { round, incarnation, voter: z.boolean(), knowsPauses: z.boolean().optional() }),
+  packet(PacketType.HELLO, { incarnation, round, termAtLeast: entryNumber }),
+  packet(PacketType.HELLO_ANSWER, { incarnation, round, leader }),
+  packet(PacketType.HANDOVER, {}),
+  packet(PacketType.MEMBERS, { register: memberRegister }),
 ]);
 
 export type ElectionPacket = z.infer<typeof packetSchema>;

@@ -1,43 +1,33 @@
-import type { MemberChange, RenewalResult } from '../../api';
+import type { MemberChange } from '../../api';
 import { type Entry, ENTRY_NUMBER_MAX, entryHash } from '../../entry/Entry';
 import type { PushId } from '../../entry/payload';
-import type { Receipts } from '../../entry/Receipts';
 import type { Room, Space } from '../../storage/LogStore';
 import type { PushedEntry } from '../../entry/LogPoint';
-import type { ErasureOrder } from '../../entry/order';
+import type { PUSH_CODECS } from './pushCodecs';
+import type { REPLICATION_CODECS } from './replicationCodecs';
+import type { CALL_CODECS, REQUEST_CODECS } from './requestCodecs';
 
 /**
- * Messages of the log: their meaning. The files `*Codecs.ts` have their encodings. Decoding
- * checks the limits of every field, so the code after it trusts them.
+ * Messages of the log. Most take their types and descriptions from their codecs, in the files `*Codecs.ts`.
+ * Decoding checks the limits of every field, so the code after it trusts them.
  */
 export type LogMessage =
-  ReplicationMessage | ForwardMessage | ForwardInOrderMessage | AnswersMessage | RequestMessage;
+  | ReplicationMessage
+  | DecodedBy<typeof PUSH_CODECS>
+  | DecodedBy<typeof REQUEST_CODECS>
+  | DecodedBy<typeof CALL_CODECS>;
 
 /** Messages of replication between the election's leader and its followers. */
-export type ReplicationMessage = LeaderMessage | AppendedMessage | AskReceiptsMessage | ReadersMessage;
+export type ReplicationMessage = DecodedBy<typeof REPLICATION_CODECS>;
 
 /** Messages of replication that a leader sends. */
-export type LeaderMessage = AppendMessage | ReadmitMessage | CommitMessage | ReceiptsMessage | NeededMessage;
+export type LeaderMessage = MessageOf<'append' | 'readmit' | 'commit' | 'receipts' | 'needed'>;
 
-/** Requests and responses between a follower and its leader, apart from replication and pushes. */
-type RequestMessage =
-  | ConfirmMessage
-  | ConfirmedMessage
-  | AskTermMessage
-  | InTermMessage
-  | FiltersMessage
-  | RenewMessage
-  | RenewedMessage
-  | EraseMessage
-  | CallMessage
-  | CalledMessage
-  | AskLagsMessage
-  | LagsMessage
-  | TrimMessage
-  | TrimRefusedMessage
-  | TrimFailedMessage
-  | ChangeMembersMessage
-  | MembersChangedMessage;
+export type MessageOf<Type extends LogMessage['type']> = Extract<LogMessage, { readonly type: Type }>;
+
+type DecodedBy<Codecs extends Record<string, { fromWire(wire: unknown): unknown }>> = ReturnType<
+  Codecs[keyof Codecs]['fromWire']
+>;
 
 /** AppendEntries (Raft, figure 2). */
 export interface AppendMessage {
@@ -89,68 +79,6 @@ export interface AppendedMessage {
   readonly space?: Space | undefined;
 }
 
-/** Makes a process of a rejoining member a voter again, if its log reaches `index`. */
-export interface ReadmitMessage {
-  readonly type: 'readmit';
-  readonly term: number;
-  readonly incarnation: string;
-  readonly index: number;
-  /** The cluster's identity. */
-  readonly identity: string;
-}
-
-/** Sends commitIndex to a voter whose user waits for an entry up to it. */
-export interface CommitMessage {
-  readonly type: 'commit';
-  readonly term: number;
-  readonly commitIndex: number;
-}
-
-/**
- * A follower whose log will begin at the leader's floor asks for receipts of trimmed entries.
- */
-export interface AskReceiptsMessage {
-  readonly type: 'askReceipts';
-  readonly term: number;
-  /** Index of the first receipt. */
-  readonly from: number;
-}
-
-/** The response to `askReceipts`: as many receipts as fit into a message. */
-export interface ReceiptsMessage {
-  readonly type: 'receipts';
-  readonly term: number;
-  /** The requested receipts; null if the leader has none from the requested index on. */
-  readonly receipts: Receipts | null;
-}
-
-/**
- * Allows a follower without room on its disk to store the entries up to `index`. Without them the cluster has
- * no quorum, or the follower cannot trim its log.
- */
-export interface NeededMessage {
-  readonly type: 'needed';
-  readonly term: number;
-  readonly index: number;
-}
-
-/**
- * A follower reports that it has live readers, so it wants entries and commitIndex at once.
- */
-export interface ReadersMessage {
-  readonly type: 'readers';
-  readonly term: number;
-}
-
-/**
- * All readers of this follower have a key or a prefix. It wants matching entries at once.
- */
-export interface FiltersMessage {
-  readonly type: 'filters';
-  /** One hash for each key or prefix, as `requests/filterHashes` encodes them. */
-  readonly hashes: Buffer;
-}
-
 export const FILTER_HASH_BYTES = 4;
 
 /** Pushes by a follower's users, forwarded to the leader. */
@@ -181,141 +109,10 @@ export interface AnswersMessage {
   readonly refused: readonly RefusedAnswer[];
 }
 
-/**
- * A follower asks for the leader's commitIndex, before it reports that an entry does not exist (Raft
- * dissertation, 6.4).
- */
-export interface ConfirmMessage {
-  readonly type: 'confirm';
-  readonly id: number;
-  /** The follower's term, unless it has lost its disk. */
-  readonly votesInTerm?: number | undefined;
-}
-
-export interface ConfirmedMessage {
-  readonly type: 'confirmed';
-  readonly id: number;
-  /**
-   * The leader's commitIndex at the time of the request, if a quorum has confirmed since then that it leads;
-   * else null.
-   */
-  readonly commitIndex: number | null;
-}
-
-/** A leader asks whether a follower is still in its term, for reads. */
-export interface AskTermMessage {
-  readonly type: 'askTerm';
-  readonly term: number;
-  /** The number of the round. Rounds of `askTerm` and of heartbeats share one counter. */
-  readonly round: number;
-}
-
-/**
- * The response to `askTerm`: the follower is still in the leader's term. A follower in another term sends no
- * response.
- */
-export interface InTermMessage extends Omit<AskTermMessage, 'type'> {
-  readonly type: 'inTerm';
-  /** The random id of the follower's process. */
-  readonly incarnation: string;
-  /** Whether the follower may vote. False from the loss of its disk until its readmission. */
-  readonly voter: boolean;
-}
-
-/** A user of a follower renews pairs. */
-export interface RenewMessage {
-  readonly type: 'renew';
-  readonly id: number;
-  /**
-   * The follower's term, unless it has lost its disk. With it, the request counts towards the quorum that
-   * confirms the leader.
-   */
-  readonly votesInTerm: number | undefined;
-  readonly pairs: readonly RenewedPair[];
-}
-
 /** A key, and the log number of a put. The key's pair is renewed only if it is still from that put. */
 export interface RenewedPair {
   readonly key: Buffer;
   readonly logNumber: number;
-}
-
-export interface RenewedMessage {
-  readonly type: 'renewed';
-  readonly id: number;
-  /**
-   * One result for each pair, sent after a quorum has confirmed the leader. null if the node does not lead,
-   * or does not know the pairs yet.
-   */
-  readonly results: RenewalResult[] | null;
-}
-
-/** A user of a follower asks to erase values. There is no response: the order is an entry in the log. */
-export interface EraseMessage {
-  readonly type: 'erase';
-  readonly order: ErasureOrder;
-  /** The follower's commitIndex. It will see any later equal order, so the leader appends no second one. */
-  readonly after: number;
-}
-
-/** A follower passes a request on to its leader's consumers. */
-export interface CallMessage {
-  readonly type: 'call';
-  readonly id: number;
-  /** null: nobody waits for the call with this id any more. */
-  readonly request: object | null;
-}
-
-export interface CalledMessage {
-  readonly type: 'called';
-  readonly id: number;
-  /** null if the node does not lead, or its consumer has begun anew. The follower then calls again. */
-  readonly content: object | null;
-  readonly entries: readonly Entry[];
-}
-
-/** A follower asks how many entries each member lacks, for `status`. */
-export interface AskLagsMessage {
-  readonly type: 'askLags';
-  readonly id: number;
-}
-
-/**
- * The response to `askLags`: how many entries of the leader's log each member lacks, in the order of the
- * members' public keys.
- */
-export interface LagsMessage {
-  readonly type: 'lags';
-  readonly id: number;
-  readonly lags: readonly number[];
-}
-
-/**
- * A user of a follower asks to trim the logs up to this one. On success there is no message: the trim is an
- * entry in the log.
- */
-export interface TrimMessage {
-  readonly type: 'trim';
-  readonly logNumber: number;
-}
-
-/** The response to `trim` if the leader has no log with that number. */
-export interface TrimRefusedMessage {
-  readonly type: 'trimRefused';
-  readonly logNumber: number;
-}
-
-/**
- * The copies of pairs that a trim needs do not fit on the disks, so the leader has cancelled the rest of the
- * trim.
- */
-export interface TrimFailedMessage {
-  readonly type: 'trimFailed';
-  readonly logNumber: number;
-  /** The number of the last trimmed log. */
-  readonly floor: number;
-  /** The bytes of copies that the disks of a quorum have no space for. */
-  readonly missingBytes: number;
 }
 
 /**
@@ -332,15 +129,6 @@ export interface ChangeMembersMessage {
 export interface ChangeRefusal {
   readonly code: 'CHANGE_REFUSED' | 'NOT_FOUND';
   readonly message: string;
-}
-
-/** The response to `changeMembers`: a majority has saved the change, or it is refused. */
-export interface MembersChangedMessage {
-  readonly type: 'membersChanged';
-  readonly id: number;
-  /** The version of the register that has the change. */
-  readonly version: number;
-  readonly refusal: ChangeRefusal | null;
 }
 
 /** A try of a push, or the answer to that try. */
@@ -426,8 +214,16 @@ export interface CommittedPush {
 }
 
 /** Why a leader did not append a push. */
-export type Refusal =
-  'STALE_NONCE' | 'NONCE_REUSED' | 'NO_LEADER' | 'CONDITION_FAILED' | 'TRIMMED' | 'STORE_FULL';
+export const REFUSALS = [
+  'STALE_NONCE',
+  'NONCE_REUSED',
+  'NO_LEADER',
+  'CONDITION_FAILED',
+  'TRIMMED',
+  'STORE_FULL',
+] as const;
+
+export type Refusal = (typeof REFUSALS)[number];
 
 /** The push is committed as this entry. */
 export interface CommittedAnswer extends PushId, OfCall {

@@ -3,11 +3,18 @@ import { Packr, Unpackr } from 'msgpackr';
 import type { PROTOCOL_VERSION, PROTOCOL_VERSION_LOWEST } from '../../transport/hello';
 import { invariant, ProtocolError } from '../../shared/errors';
 import type { LogMessage } from './LogMessage';
-import type { AllCodecs, Codecs, Messages } from './fields';
-import { CALL_CODECS } from './callCodecs';
+import type { MessageCodec } from './fields';
 import { PUSH_CODECS } from './pushCodecs';
 import { REPLICATION_CODECS } from './replicationCodecs';
-import { REQUEST_CODECS } from './requestCodecs';
+import { REQUEST_CODECS, CALL_CODECS } from './requestCodecs';
+
+/** Every message by its type. */
+type Messages = { readonly [Message in LogMessage as Message['type']]: Message };
+
+type AllCodecs = { readonly [Type in keyof Messages]: MessageCodec<Messages[Type]> };
+
+/** The messages that a protocol version has. */
+type Codecs = Partial<AllCodecs>;
 
 const OF_11 = { ...REPLICATION_CODECS, ...PUSH_CODECS, ...REQUEST_CODECS };
 

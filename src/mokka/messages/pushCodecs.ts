@@ -20,6 +20,8 @@ import {
   type ForwardMessage,
   type OfCall,
   type RefusedAnswer,
+  type Refusal,
+  REFUSALS,
 } from './LogMessage';
 import { addRows, answerRows, pushRows, rows, toRows, type Rows } from './transactionRows';
 
@@ -47,7 +49,7 @@ const forward = messageCodec({
     serialsOf(pushes),
     ...toRows(pushes, pushRows),
   ],
-  fromWire: (wire) => ({ type: 'forward', pushes: decodePushes(wire[1], wire[2], wire[3]) }),
+  fromWire: (wire): ForwardMessage => ({ type: 'forward', pushes: decodePushes(wire[1], wire[2], wire[3]) }),
 });
 
 const FORWARD_IN_ORDER = 18;
@@ -64,7 +66,7 @@ const forwardInOrder = messageCodec({
     serialsOf(pushes),
     ...toRows(pushes, pushRows),
   ],
-  fromWire: (wire) => ({
+  fromWire: (wire): ForwardInOrderMessage => ({
     type: 'forwardInOrder',
     first: { sequence: wire[1], position: wire[2], committed: wire[3] },
     pushes: decodePushes(wire[4], wire[5], wire[6]),
@@ -159,7 +161,7 @@ const answers = messageCodec({
       ...toRows(all, answerRows),
     ];
   },
-  fromWire: ([, term, commitIndex, committedBytes, refusals, marks, serials, rows]) => {
+  fromWire: ([, term, commitIndex, committedBytes, refusals, marks, serials, rows]): AnswersMessage => {
     const committed = decodeCommitted(committedBytes, serials);
     const refused = refusals.map((refusal, at) =>
       refusedFromWire(refusal, valueAt(serials, committed.length + at), valueAt(marks, at)),
@@ -220,21 +222,11 @@ function decodeCommitted(bytes: Buffer, serials: readonly number[]): CommittedAn
   return answers;
 }
 
-/** The refusals that a message can have. */
-const REFUSALS = [
-  'STALE_NONCE',
-  'NONCE_REUSED',
-  'NO_LEADER',
-  'CONDITION_FAILED',
-  'TRIMMED',
-  'STORE_FULL',
-] as const;
-
 /** A refusal as msgpack encodes it. `lastLogNumber` is set only with CONDITION_FAILED and TRIMMED. */
 type RefusedWire = [
   session: string,
   nonce: number,
-  refusal: (typeof REFUSALS)[number],
+  refusal: Refusal,
   since: number | null,
   lastLogNumber: number | null,
 ];

@@ -1,27 +1,24 @@
 /** The codecs of the messages that replicate the log. Released bytes never change (docs/developing.md). */
 
 import { z } from 'zod';
-import { bytes, bytesOf, entryNumber, incarnation, messageCodec, number } from './fields';
+import {
+  bytes,
+  bytesOf,
+  entryNumber,
+  incarnation,
+  messageCodec,
+  number,
+  converted,
+  flatCodec,
+} from './fields';
 import type { Entry } from '../../entry/Entry';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { HASH_BYTES, IDENTITY_BYTES } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
 import { ProtocolError } from '../../shared/errors';
-import { READERS_MAX } from '../../limits/reads';
 import { APPEND_ENTRIES_MAX } from '../../limits/replication';
 import type { Space } from '../../storage/LogStore';
-import {
-  FILTER_HASH_BYTES,
-  type AppendedMessage,
-  type AppendMessage,
-  type AskReceiptsMessage,
-  type CommitMessage,
-  type FiltersMessage,
-  type NeededMessage,
-  type ReadersMessage,
-  type ReadmitMessage,
-  type ReceiptsMessage,
-} from './LogMessage';
+import type { AppendedMessage, AppendMessage } from './LogMessage';
 
 const APPEND = 1;
 
@@ -49,7 +46,7 @@ const append = messageCodec({
     message.commitIndex,
     encodeEntries(message.entries),
   ],
-  fromWire: (wire) => ({
+  fromWire: (wire): AppendMessage => ({
     type: 'append',
     term: wire[1],
     epoch: wire[2],
@@ -124,7 +121,7 @@ const appended = messageCodec({
     message.room,
     ...spaceToWire(message.space),
   ],
-  fromWire: (wire) => ({
+  fromWire: (wire): AppendedMessage => ({
     type: 'appended',
     term: wire[1],
     incarnation: wire[2],
@@ -144,97 +141,49 @@ function spaceToWire(space: Space | undefined): [[number, number, boolean]?] {
   return space === undefined ? [] : [[space.freeBytes, space.keptBytes, space.isFreeing]];
 }
 
-const READMIT = 3;
-
-const readmit = messageCodec({
-  tag: READMIT,
-  schema: z.tuple([z.literal(READMIT), entryNumber, incarnation, entryNumber, bytesOf(IDENTITY_BYTES)]),
-  toWire: (message: ReadmitMessage) => [
-    READMIT,
-    message.term,
-    message.incarnation,
-    message.index,
-    Buffer.from(message.identity, 'hex'),
-  ],
-  fromWire: (wire) => ({
-    type: 'readmit',
-    term: wire[1],
-    incarnation: wire[2],
-    index: wire[3],
-    identity: wire[4].toString('hex'),
-  }),
-});
-
-const COMMIT = 8;
-
-const commit = messageCodec({
-  tag: COMMIT,
-  schema: z.tuple([z.literal(COMMIT), entryNumber, entryNumber]),
-  toWire: (message: CommitMessage) => [COMMIT, message.term, message.commitIndex],
-  fromWire: (wire) => ({ type: 'commit', term: wire[1], commitIndex: wire[2] }),
-});
-
-const ASK_RECEIPTS = 13;
-
-const askReceipts = messageCodec({
-  tag: ASK_RECEIPTS,
-  schema: z.tuple([z.literal(ASK_RECEIPTS), entryNumber, entryNumber.min(1)]),
-  toWire: (message: AskReceiptsMessage) => [ASK_RECEIPTS, message.term, message.from],
-  fromWire: (wire) => ({ type: 'askReceipts', term: wire[1], from: wire[2] }),
-});
-
-const RECEIPTS = 14;
-
-const receipts = messageCodec({
-  tag: RECEIPTS,
-  schema: z.tuple([z.literal(RECEIPTS), entryNumber, bytes.nullable()]),
-  toWire: (message: ReceiptsMessage) => [RECEIPTS, message.term, message.receipts?.bytes ?? null],
-  fromWire: (wire) => ({
-    type: 'receipts',
-    term: wire[1],
-    receipts: wire[2] === null ? null : Receipts.decode(Buffer.from(wire[2])),
-  }),
-});
-
-const NEEDED = 15;
-
-const needed = messageCodec({
-  tag: NEEDED,
-  schema: z.tuple([z.literal(NEEDED), entryNumber, entryNumber]),
-  toWire: (message: NeededMessage) => [NEEDED, message.term, message.index],
-  fromWire: (wire) => ({ type: 'needed', term: wire[1], index: wire[2] }),
-});
-
-const READERS = 19;
-
-const readers = messageCodec({
-  tag: READERS,
-  schema: z.tuple([z.literal(READERS), entryNumber]),
-  toWire: (message: ReadersMessage) => [READERS, message.term],
-  fromWire: (wire) => ({ type: 'readers', term: wire[1] }),
-});
-
-const FILTERS = 23;
-
-const filterHashes = bytes.refine(
-  ({ length }) => length % FILTER_HASH_BYTES === 0 && length <= FILTER_HASH_BYTES * READERS_MAX,
-);
-
-const filters = messageCodec({
-  tag: FILTERS,
-  schema: z.tuple([z.literal(FILTERS), filterHashes]),
-  toWire: (message: FiltersMessage) => [FILTERS, message.hashes],
-  fromWire: (wire) => ({ type: 'filters', hashes: wire[1] }),
-});
-
 export const REPLICATION_CODECS = {
   append,
   appended,
-  readmit,
-  commit,
-  askReceipts,
-  receipts,
-  needed,
-  readers,
-  filters,
+
+  /** Makes a process of a rejoining member a voter again, if its log reaches `index`. */
+  readmit: flatCodec('readmit', 3, {
+    term: entryNumber,
+    incarnation,
+    index: entryNumber,
+    /** The cluster's identity. */
+    identity: converted(
+      bytesOf(IDENTITY_BYTES),
+      (identity: string) => Buffer.from(identity, 'hex'),
+      (wire) => wire.toString('hex'),
+    ),
+  }),
+
+  /** Sends commitIndex to a voter whose user waits for an entry up to it. */
+  commit: flatCodec('commit', 8, { term: entryNumber, commitIndex: entryNumber }),
+
+  /**
+   * A follower whose log will begin at the leader's floor asks for the receipts of trimmed entries, from an
+   * index on.
+   */
+  askReceipts: flatCodec('askReceipts', 13, { term: entryNumber, from: entryNumber.min(1) }),
+
+  /** The response to `askReceipts`: as many receipts as fit into a message. */
+  receipts: flatCodec('receipts', 14, {
+    term: entryNumber,
+    /** null if the leader has none from the requested index on. */
+    receipts: converted(
+      bytes.nullable(),
+      (receipts: Receipts | null) => receipts?.bytes ?? null,
+      (wire) => wire && Receipts.decode(Buffer.from(wire)),
+    ),
+  }),
+
+  /**
+   * Allows a follower without room on its disk to store the entries up to `index`. Without them the cluster
+   * has no quorum, or the follower cannot trim its log.
+   */
+  needed: flatCodec('needed', 15, { term: entryNumber, index: entryNumber }),
+
+  /** A follower reports that it has live readers, so it wants entries and commitIndex at once. */
+  readers: flatCodec('readers', 19, { term: entryNumber }),
 };

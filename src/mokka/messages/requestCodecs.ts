@@ -4,158 +4,59 @@
  */
 
 import { z } from 'zod';
-import { bytes, entryNumber, incarnation, messageCodec, number } from './fields';
+import { bytes, entryNumber, incarnation, messageCodec, number, converted, flatCodec } from './fields';
 import type { MemberChange } from '../../api';
 import { KEY_BYTES_MAX, RENEWED_PAIRS_MAX } from '../../shared/limits';
 import { MEMBERS_LISTED_MAX } from '../../limits/config';
 import { memberAddress } from '../../storage/MemberRegister';
-import type {
-  AskLagsMessage,
-  AskTermMessage,
-  ChangeMembersMessage,
-  ChangeRefusal,
-  ConfirmedMessage,
-  ConfirmMessage,
-  InTermMessage,
-  LagsMessage,
-  MembersChangedMessage,
-  RenewedMessage,
-  RenewMessage,
-  TrimFailedMessage,
-  TrimMessage,
-  TrimRefusedMessage,
+import {
+  type ChangeMembersMessage,
+  type ChangeRefusal,
+  type RenewedPair,
+  FILTER_HASH_BYTES,
 } from './LogMessage';
+import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
+import { decodeOrder, encodeOrder } from '../../entry/order';
+import { READERS_MAX } from '../../limits/reads';
 
-const CONFIRM = 6;
-
-const confirm = messageCodec({
-  tag: CONFIRM,
-  schema: z.tuple([z.literal(CONFIRM), number, entryNumber.nullable()]),
-  toWire: (message: ConfirmMessage) => [CONFIRM, message.id, message.votesInTerm ?? null],
-  fromWire: (wire) => ({ type: 'confirm', id: wire[1], votesInTerm: wire[2] ?? undefined }),
-});
-
-const CONFIRMED = 7;
-
-const confirmed = messageCodec({
-  tag: CONFIRMED,
-  schema: z.tuple([z.literal(CONFIRMED), number, entryNumber.nullable()]),
-  toWire: (message: ConfirmedMessage) => [CONFIRMED, message.id, message.commitIndex],
-  fromWire: (wire) => ({ type: 'confirmed', id: wire[1], commitIndex: wire[2] }),
-});
-
-const ASK_TERM = 21;
-
-const askTerm = messageCodec({
-  tag: ASK_TERM,
-  schema: z.tuple([z.literal(ASK_TERM), entryNumber, number]),
-  toWire: (message: AskTermMessage) => [ASK_TERM, message.term, message.round],
-  fromWire: (wire) => ({ type: 'askTerm', term: wire[1], round: wire[2] }),
-});
-
-const IN_TERM = 22;
-
-const inTerm = messageCodec({
-  tag: IN_TERM,
-  schema: z.tuple([z.literal(IN_TERM), entryNumber, number, incarnation, z.boolean()]),
-  toWire: (message: InTermMessage) => [
-    IN_TERM,
-    message.term,
-    message.round,
-    message.incarnation,
-    message.voter,
-  ],
-  fromWire: (wire) => ({
-    type: 'inTerm',
-    term: wire[1],
-    round: wire[2],
-    incarnation: wire[3],
-    voter: wire[4],
-  }),
-});
-
-const RENEW = 24;
+/**
+ * The follower's term, unless it has lost its disk. With it, a request counts towards the quorum that
+ * confirms the leader.
+ */
+const votesInTerm = converted(
+  entryNumber.nullable(),
+  (term: number | undefined) => term ?? null,
+  (wire) => wire ?? undefined,
+);
 
 const key = bytes.refine(({ length }) => length > 0 && length <= KEY_BYTES_MAX);
-const pairs = z.array(z.tuple([key, entryNumber])).max(RENEWED_PAIRS_MAX);
 
-const renew = messageCodec({
-  tag: RENEW,
-  schema: z.tuple([z.literal(RENEW), number, entryNumber.nullable(), pairs]),
-  toWire: (message: RenewMessage) => [
-    RENEW,
-    message.id,
-    message.votesInTerm ?? null,
-    message.pairs.map((pair): [Buffer, number] => [pair.key, pair.logNumber]),
-  ],
-  fromWire: (wire) => ({
-    type: 'renew',
-    id: wire[1],
-    votesInTerm: wire[2] ?? undefined,
-    pairs: wire[3].map((pair) => ({ key: pair[0], logNumber: pair[1] })),
-  }),
-});
+const renewedPairs = converted(
+  z.array(z.tuple([key, entryNumber])).max(RENEWED_PAIRS_MAX),
+  (pairs: readonly RenewedPair[]) => pairs.map((pair): [Buffer, number] => [pair.key, pair.logNumber]),
+  (wire) => wire.map((pair) => ({ key: pair[0], logNumber: pair[1] })),
+);
 
-const RENEWED = 25;
+const renewalResults = z.array(z.enum(['renewed', 'changed', 'unrenewable'])).max(RENEWED_PAIRS_MAX);
 
-const results = z.array(z.enum(['renewed', 'changed', 'unrenewable'])).max(RENEWED_PAIRS_MAX);
+/** An encoded refusal of a change: its code, and its message in UTF-8. */
+type RefusalWire = [ChangeRefusal['code'], Buffer];
 
-const renewed = messageCodec({
-  tag: RENEWED,
-  schema: z.tuple([z.literal(RENEWED), number, results.nullable()]),
-  toWire: (message: RenewedMessage) => [RENEWED, message.id, message.results],
-  fromWire: (wire) => ({ type: 'renewed', id: wire[1], results: wire[2] }),
-});
+const refusal = converted<ChangeRefusal | null, RefusalWire | null>(
+  z.tuple([z.enum(['CHANGE_REFUSED', 'NOT_FOUND']), bytes]).nullable(),
+  (given) => given && [given.code, Buffer.from(given.message)],
+  (wire) => wire && { code: wire[0], message: wire[1].toString() },
+);
 
-const ASK_LAGS = 9;
-
-const askLags = messageCodec({
-  tag: ASK_LAGS,
-  schema: z.tuple([z.literal(ASK_LAGS), number]),
-  toWire: (message: AskLagsMessage) => [ASK_LAGS, message.id],
-  fromWire: (wire) => ({ type: 'askLags', id: wire[1] }),
-});
-
-const LAGS = 10;
-
-const lags = messageCodec({
-  tag: LAGS,
-  schema: z.tuple([z.literal(LAGS), number, z.array(entryNumber).max(MEMBERS_LISTED_MAX)]),
-  toWire: (message: LagsMessage) => [LAGS, message.id, [...message.lags]],
-  fromWire: (wire) => ({ type: 'lags', id: wire[1], lags: wire[2] }),
-});
-
-const TRIM = 11;
-
-const trim = messageCodec({
-  tag: TRIM,
-  schema: z.tuple([z.literal(TRIM), number.min(1)]),
-  toWire: (message: TrimMessage) => [TRIM, message.logNumber],
-  fromWire: (wire) => ({ type: 'trim', logNumber: wire[1] }),
-});
-
-const TRIM_REFUSED = 12;
-
-const trimRefused = messageCodec({
-  tag: TRIM_REFUSED,
-  schema: z.tuple([z.literal(TRIM_REFUSED), number]),
-  toWire: (message: TrimRefusedMessage) => [TRIM_REFUSED, message.logNumber],
-  fromWire: (wire) => ({ type: 'trimRefused', logNumber: wire[1] }),
-});
-
-const TRIM_FAILED = 20;
-
-const trimFailed = messageCodec({
-  tag: TRIM_FAILED,
-  schema: z.tuple([z.literal(TRIM_FAILED), number, number, number]),
-  toWire: (message: TrimFailedMessage) => [
-    TRIM_FAILED,
-    message.logNumber,
-    message.floor,
-    message.missingBytes,
-  ],
-  fromWire: (wire) => ({ type: 'trimFailed', logNumber: wire[1], floor: wire[2], missingBytes: wire[3] }),
-});
+const json = converted(
+  bytes,
+  (content: object | null) => Buffer.from(JSON.stringify(content)),
+  (wire) => {
+    const content: unknown = JSON.parse(wire.toString());
+    if (typeof content !== 'object') throw new Error('its content is no object');
+    return content;
+  },
+);
 
 const CHANGE_MEMBERS = 16;
 
@@ -169,7 +70,7 @@ const changeMembers = messageCodec({
   tag: CHANGE_MEMBERS,
   schema: z.tuple([z.literal(CHANGE_MEMBERS), number, number.nullable(), bytes.nullable()]),
   toWire: (message: ChangeMembersMessage) => [CHANGE_MEMBERS, message.id, ...changeToWire(message.change)],
-  fromWire: ([, id, node, address]) => ({
+  fromWire: ([, id, node, address]): ChangeMembersMessage => ({
     type: 'changeMembers',
     id,
     change: changeFromWire([node, address]),
@@ -190,49 +91,91 @@ function changeFromWire([node, text]: ChangeWire): MemberChange | null {
   return node === null ? null : { type: 'remove', node };
 }
 
-const MEMBERS_CHANGED = 17;
-
-/** An encoded refusal of a change: its code, and its message in UTF-8. */
-type RefusalWire = [ChangeRefusal['code'], Buffer];
-const refusalWire: z.ZodType<RefusalWire> = z.tuple([z.enum(['CHANGE_REFUSED', 'NOT_FOUND']), bytes]);
-
-const membersChanged = messageCodec({
-  tag: MEMBERS_CHANGED,
-  schema: z.tuple([z.literal(MEMBERS_CHANGED), number, number, refusalWire.nullable()]),
-  toWire: ({ id, version, refusal }: MembersChangedMessage) => [
-    MEMBERS_CHANGED,
-    id,
-    version,
-    refusal && refusalToWire(refusal),
-  ],
-  fromWire: ([, id, version, refusal]) => ({
-    type: 'membersChanged',
-    id,
-    version,
-    refusal: refusal && refusalFromWire(refusal),
-  }),
-});
-
-function refusalToWire({ code, message }: ChangeRefusal): RefusalWire {
-  return [code, Buffer.from(message)];
-}
-
-function refusalFromWire([code, message]: RefusalWire): ChangeRefusal {
-  return { code, message: message.toString() };
-}
-
 export const REQUEST_CODECS = {
-  confirm,
-  confirmed,
-  askTerm,
-  inTerm,
-  renew,
-  renewed,
-  askLags,
-  lags,
-  trim,
-  trimRefused,
-  trimFailed,
+  /**
+   * A follower asks for the leader's commitIndex, before it reports that an entry does not exist (Raft
+   * dissertation, 6.4).
+   */
+  confirm: flatCodec('confirm', 6, { id: number, votesInTerm }),
+
+  /**
+   * The leader's commitIndex at the time of the request, if a quorum has confirmed since then that it leads;
+   * else null.
+   */
+  confirmed: flatCodec('confirmed', 7, { id: number, commitIndex: entryNumber.nullable() }),
+
+  /**
+   * A leader asks whether a follower is still in its term, for reads. These rounds and those of heartbeats
+   * share one counter.
+   */
+  askTerm: flatCodec('askTerm', 21, { term: entryNumber, round: number }),
+
+  /**
+   * The response to `askTerm`. A follower in another term sends none. `voter` is false from the loss of its
+   * disk until its readmission.
+   */
+  inTerm: flatCodec('inTerm', 22, { term: entryNumber, round: number, incarnation, voter: z.boolean() }),
+
+  /** All readers of this follower have a key or a prefix. It wants matching entries at once. */
+  filters: flatCodec('filters', 23, {
+    /** One hash for each key or prefix, as `requests/filterHashes` encodes them. */
+    hashes: bytes.refine(
+      ({ length }) => length % FILTER_HASH_BYTES === 0 && length <= FILTER_HASH_BYTES * READERS_MAX,
+    ),
+  }),
+
+  /** A user of a follower renews pairs. */
+  renew: flatCodec('renew', 24, { id: number, votesInTerm, pairs: renewedPairs }),
+
+  /**
+   * One result for each pair, sent after a quorum has confirmed the leader. null if the node does not lead,
+   * or does not know the pairs yet.
+   */
+  renewed: flatCodec('renewed', 25, { id: number, results: renewalResults.nullable() }),
+
+  /** A follower asks how many entries each member lacks, for `status`. */
+  askLags: flatCodec('askLags', 9, { id: number }),
+
+  /** The response to `askLags`, in the order of the members' public keys. */
+  lags: flatCodec('lags', 10, { id: number, lags: z.array(entryNumber).max(MEMBERS_LISTED_MAX).readonly() }),
+
+  /**
+   * A user of a follower asks to trim the logs up to this one. On success there is no message: the trim is an
+   * entry in the log.
+   */
+  trim: flatCodec('trim', 11, { logNumber: number.min(1) }),
+
+  /** The response to `trim` if the leader has no log with that number. */
+  trimRefused: flatCodec('trimRefused', 12, { logNumber: number }),
+
+  /**
+   * The leader has cancelled the rest of a trim after the log `floor`, because the disks of a quorum have no
+   * space for `missingBytes` of its copies of pairs.
+   */
+  trimFailed: flatCodec('trimFailed', 20, { logNumber: number, floor: number, missingBytes: number }),
+
   changeMembers,
-  membersChanged,
+
+  /** The response to `changeMembers`. Unless it is refused, a majority has saved the change in `version`. */
+  membersChanged: flatCodec('membersChanged', 17, { id: number, version: number, refusal }),
+};
+
+/** The requests of consumers, and orders to erase. */
+export const CALL_CODECS = {
+  /** A follower passes a request on to its leader's consumers. null: nobody waits for this call any more. */
+  call: flatCodec('call', 26, { id: number, request: json }),
+
+  called: flatCodec('called', 27, {
+    id: number,
+    /** null if the node does not lead, or its consumer has begun anew. The follower then calls again. */
+    content: json,
+    entries: converted(bytes, encodeEntries, decodeEntries),
+  }),
+
+  /** A user of a follower asks to erase values. There is no response: the order is an entry in the log. */
+  erase: flatCodec('erase', 28, {
+    /** The follower's commitIndex. It will see any later equal order, so the leader appends no second one. */
+    after: number,
+    order: converted(bytes, encodeOrder, decodeOrder),
+  }),
 };

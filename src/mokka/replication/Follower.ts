@@ -7,7 +7,7 @@ import type { LogPoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
 import { wholeLength } from '../../entry/run';
 import type { LogStore, Room, Space } from '../../storage/LogStore';
-import type { AppendMessage, LeaderMessage, ReadmitMessage } from '../messages/LogMessage';
+import type { AppendMessage, LeaderMessage, MessageOf } from '../messages/LogMessage';
 import type { Outbox } from '../context';
 import type { LocalLog } from '../log/LocalLog';
 
@@ -345,7 +345,7 @@ export class Follower {
     if (this.log.commitTo(Math.min(commitIndex, this.verifiedIndex))) this.options.onCommit();
   }
 
-  private readmitted(from: string, message: ReadmitMessage): void {
+  private readmitted(from: string, message: MessageOf<'readmit'>): void {
     const { store, incarnation } = this.options;
     if (message.incarnation !== incarnation) return;
     if (store.membership === 'voter' || this.heldIndex < message.index) return;

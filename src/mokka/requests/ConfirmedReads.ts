@@ -6,7 +6,7 @@ import type { Entry } from '../../entry/Entry';
 import type { ReadableLog } from '../log/LocalLog';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { Asker, Election } from '../election/Election';
-import type { ConfirmMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 
 interface WaitingRead {
   readonly logNumber: number;
@@ -74,7 +74,7 @@ export class ConfirmedReads {
   }
 
   /** Handles a follower's request for a confirmed commitIndex. */
-  asked(peer: string, { id, votesInTerm }: ConfirmMessage): void {
+  asked(peer: string, { id, votesInTerm }: MessageOf<'confirm'>): void {
     const { outbox } = this.context;
     this.confirm((commitIndex) => outbox.send(peer, { type: 'confirmed', id, commitIndex }), {
       peer,

@@ -5,7 +5,7 @@ import { waitAtMost } from '../../system/waitAtMost';
 import type { NodeContext } from '../context';
 import { WORKERS } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
-import type { CalledMessage, CallMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 import type { Gate } from '../pushes/NewPushes';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 
@@ -69,7 +69,7 @@ export class LeaderCalls {
     }
   }
 
-  receive(from: string, message: CallMessage | CalledMessage): void {
+  receive(from: string, message: MessageOf<'call' | 'called'>): void {
     if (message.type === 'called') {
       const { content, entries } = message;
       this.sent.get(message.id)?.(content && { content, entries });

@@ -1,7 +1,7 @@
 import { EntryKind } from '../../entry/Entry';
 import { READERS_REPORT_MS, READERS_REPORT_VALID_MS } from '../../limits/replication';
 import type { NodeContext } from '../context';
-import type { FiltersMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { decodeFilters, encodeFilters, maySelect } from './filterHashes';
 import type { FollowedFilters } from './FilterIndex';
@@ -50,7 +50,7 @@ export class ReaderReports {
     else this.reportFilters(log.leader, filters, now);
   }
 
-  receive(from: string, { hashes }: FiltersMessage): void {
+  receive(from: string, { hashes }: MessageOf<'filters'>): void {
     if (this.log.leading === null) return;
     this.received.set(from, { hashes: decodeFilters(hashes), at: this.context.clock.now() });
   }

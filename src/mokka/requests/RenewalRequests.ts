@@ -8,12 +8,7 @@ import type { NodeContext } from '../context';
 import type { Asker, Election } from '../election/Election';
 import { EXPIRY } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
-import {
-  isEntryNumber,
-  type RenewedMessage,
-  type RenewedPair,
-  type RenewMessage,
-} from '../messages/LogMessage';
+import { isEntryNumber, type RenewedPair, type MessageOf } from '../messages/LogMessage';
 import { wrongArgument } from '../pushes/checkPush';
 import type { Gate } from '../pushes/NewPushes';
 import { requireIdentity } from '../pushes/pushErrors';
@@ -75,7 +70,7 @@ export class RenewalRequests implements RenewalApi {
    * Handles a renewal that a follower has forwarded to this node, or a leader's response to a renewal of this
    * node.
    */
-  receive(from: string, message: RenewMessage | RenewedMessage): void {
+  receive(from: string, message: MessageOf<'renew' | 'renewed'>): void {
     const { outbox } = this.parts;
     const { id } = message;
     if (message.type === 'renewed') this.answered(id, message.results);

@@ -6,7 +6,7 @@ import type { TrimApi, Trimmed } from '../../api';
 import type { NodeContext } from '../context';
 import { spaceAdvice } from '../pairs/spaceAdvice';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { TrimFailedMessage, TrimMessage, TrimRefusedMessage } from '../messages/LogMessage';
+import type { MessageOf } from '../messages/LogMessage';
 import type { ConfirmedReads } from './ConfirmedReads';
 import type { KeptLogs, TrimGuard } from './KeptLogs';
 import type { Gate } from '../pushes/NewPushes';
@@ -24,7 +24,7 @@ export const TRIMS_WAITING_MAX = 16;
 export const TRIM_CHECK_WAIT_MS = 1000;
 
 /** Why a leader does not trim. */
-type TrimRefusal = TrimRefusedMessage | TrimFailedMessage;
+type TrimRefusal = MessageOf<'trimRefused' | 'trimFailed'>;
 
 interface WaitingTrim {
   readonly logNumber: number;
@@ -82,7 +82,7 @@ export class TrimRequests implements TrimApi {
    * Handles a trim that a follower has forwarded to this node, or the leader's refusal of a trim of this
    * node.
    */
-  receive(from: string, message: TrimMessage | TrimRefusal): void {
+  receive(from: string, message: MessageOf<'trim'> | TrimRefusal): void {
     const { outbox } = this.context;
     if (message.type === 'trim') {
       const refusal = this.propose(message.logNumber);
@@ -203,7 +203,7 @@ export function noSuchLog(logNumber: number): RequestError {
 }
 
 function noSpace(
-  { logNumber, floor, missingBytes }: TrimFailedMessage,
+  { logNumber, floor, missingBytes }: MessageOf<'trimFailed'>,
   firstKey: string | null,
 ): RequestError {
   const advice = spaceAdvice({ missingBytes, firstKey }, 'the disks of a quorum');

@@ -80,7 +80,7 @@ describe('a node that is to confirm its commitIndex', () => {
       log,
       { commitIndex: COMMITTED, floor: GENESIS, committedLog: () => null },
       { confirmLeadership: (confirm) => confirmations.push(confirm), votesInTerm: 1 },
-    ).asked('follower', { type: 'confirm', id: 1 });
+    ).asked('follower', { type: 'confirm', id: 1, votesInTerm: undefined });
     return { log, confirmations, done };
   }
 
