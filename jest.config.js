@@ -30,6 +30,9 @@ module.exports = {
   // So many files at once keep two cores busy. With more, each test only gets less of them, and misses its
   // deadlines.
   maxWorkers: 3,
+  // A worker keeps memory of each file that it has run, and frees it when it exits: 600 MB take 0.3 s. After
+  // jest's own 500 ms it would be killed, with a warning of a leak. One that has a leak still gets both.
+  workerGracefulExitTimeout: 10_000,
   testSequencer: '<rootDir>/test/support/jest/ShareSequencer.cjs',
   sandboxInjectedGlobals: BUILT_INS,
   // zod loads its messages in 60 languages, in each test file anew. These tests need English alone.
