@@ -107,6 +107,8 @@ export class Instance {
         await log.locks.keepHolding(put, options, (ending, lock) => this.workUnder(lock, ending));
         return;
       } catch (thrown) {
+        // A reset is no trouble. And no pause follows it: without a pair, the consumer could be removed.
+        if (thrown instanceof GenerationEnded) continue;
         if (this.isStopped) {
           // The stop has begun during the release of the lock. The failed work's events may be repeated.
           if (thrown === this.workError) onError(thrown);
@@ -114,8 +116,7 @@ export class Instance {
         }
         if (!isRetryable(thrown)) throw thrown;
         onError(thrown);
-        // Without a pair, a consumer that was just reset would look stopped, and could be removed.
-        if (!(thrown instanceof GenerationEnded)) await wait(RESTART_PAUSE_MS, signal);
+        await wait(RESTART_PAUSE_MS, signal);
       }
   }
 

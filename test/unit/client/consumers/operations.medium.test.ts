@@ -279,7 +279,7 @@ describe('resetConsumer', () => {
     await pass(50);
     await awaited(resetConsumer(node.log, 'c', { from: 1 }));
     await pass(200);
-    expect([runs, errors]).toEqual([['a1', 'a1'], [containing('was reset')]]);
+    expect([runs, errors]).toEqual([['a1', 'a1'], []]);
   });
 
   test.each([

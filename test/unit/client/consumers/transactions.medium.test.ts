@@ -343,14 +343,14 @@ describe.each([true, false])('a change of the control pair, of which the worker 
     expect([await copied(), runs, errors]).toEqual(['a2', ['a1', 'a2'], []]);
   });
 
-  test('to a new generation stores nothing more of the old one', async () => {
+  test('to a new generation stores nothing more of the old one, and is reported as no trouble', async () => {
     const { errors } = await start();
     await node.change({
       control: { generation: 'new' },
       progress: { generation: 'new', next: 2, behind: {} },
     });
     await pass(3000);
-    expect([await copied(), errors]).toEqual(['a2', [containing('was reset or removed')]]);
+    expect([await copied(), errors]).toEqual(['a2', []]);
   });
 
   test('that deletes it ends the instance, which does not begin again', async () => {
