@@ -1,7 +1,7 @@
 import { COMMANDS } from '../../../src/prompt/commands/CommandTable';
 import { PROGRAMS } from '../../../src/bin/programs';
 import { readPages } from '../../../scripts/transcripts/pages';
-import { rows, textOf } from '../../support/pages';
+import { rows, section, textOf } from '../../support/pages';
 
 /** docs/commands.md has the commands of the code, and every page names scripts and options that exist. */
 const PAGE = 'docs/commands.md';
@@ -10,9 +10,9 @@ test('every command is in the table as help shows it', () => {
   expect([...rows(PAGE, 'Commands', 'command').keys()]).toEqual(COMMANDS.map(({ usage }) => usage));
 });
 
-test('every program is in the table', () => {
-  const named = [...rows(PAGE, 'Programs', 'program').keys()].map((name) => name.split(' ')[0]);
-  expect(named).toEqual(PROGRAMS.map(({ name }) => name));
+test('every program is listed', () => {
+  const named = section(PAGE, 'Programs').match(/(?<=^- .*`)[\w-]+(?=`)/gm);
+  expect(named?.toSorted()).toEqual(PROGRAMS.map(({ name }) => name).sort());
 });
 
 const scripts = (JSON.parse(textOf('package.json')) as { scripts: Record<string, string> }).scripts;

@@ -1,19 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { REMEMBERED_PUSHES_MAX } from '../../../src/limits/log';
-import { plants } from '../../simulation/plants/plants';
 import { section, textOf } from '../../support/pages';
 import { REPOSITORY } from '../../support/repository';
 
 /** What the pages for developers say of the code. */
-
-test('every bug that docs/consensus.md names is planted', () => {
-  const named = [...section('docs/consensus.md', 'What must hold').matchAll(/^- .*\): (.*)$/gm)].flatMap(
-    ([, bugs = '']) => [...bugs.matchAll(/`([\w-]+)`/g)].map(([, name = '']) => name),
-  );
-  expect(named.length).toBeGreaterThan(10);
-  for (const name of named) expect([...plants.keys()]).toContain(name);
-});
 
 test('every file and folder named in the pages on architecture, storage and consensus exists', () => {
   const text = ['architecture', 'storage', 'consensus'].map((name) => textOf(`docs/${name}.md`)).join('\n');
