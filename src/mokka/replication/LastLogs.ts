@@ -8,7 +8,7 @@ import type { LocalLog } from '../log/LocalLog';
  */
 export const KEY_STEPS_A_FLUSH = 64;
 
-/** This many steps that find a key to have no log count as one. Such a step mostly reads nothing from disk. */
+/** This many steps that find a key to have no log count as one. Such a step rarely reads from disk. */
 export const NEW_KEYS_A_STEP = 8;
 
 interface Push {

@@ -48,7 +48,7 @@ async function appendInRow(program: Program): Promise<void> {
       await append(program);
   };
   const { random, world, network } = program;
-  if (!sendsAhead(world.cluster.settings.seed)) return await row();
+  if (!sendsAhead(world.cluster.settings.seed)) return row();
   // Several rows keep two batches in flight. Other faults rarely strike just then.
   const breakStream = (): void =>
     network.open.find(({ answer }) => answer?.request.startsWith('POST /v1/log'))?.reset();

@@ -75,7 +75,10 @@ test('a search that the log outgrows and trims finds the same last log as a plai
         else
           log.floor = log.entryAt(Math.min(log.floor.index + next.trim, log.writtenIndex - 1)) ?? log.floor;
       for (const key of pushes.keys())
-        for (let left = 100; !ask(key); log.lastLogs.beginFlush()) expect(left--).toBeGreaterThan(0);
+        for (let left = 100; !ask(key); left--) {
+          expect(left).toBeGreaterThan(0);
+          log.lastLogs.beginFlush();
+        }
     }),
     { numRuns: runs(200, 60), seed: SEED },
   );
