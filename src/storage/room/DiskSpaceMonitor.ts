@@ -101,6 +101,8 @@ export const RESERVE_NAME = 'reserve';
  */
 const STEP_BYTES = 1024 * 1024;
 
+const DISK_BLOCK_BYTES = 4096;
+
 /**
  * A file that reserves disk space. When the disk is full, it is removed, and the node can use the space. Its
  * content is random, because a file system with compression would not reserve space for zeros.
@@ -126,8 +128,10 @@ export class ReserveFile {
   async grow(sizeMax: number, signal?: AbortSignal): Promise<void> {
     const size = await this.size();
     signal?.throwIfAborted();
-    this.step ??= Buffer.allocUnsafe(STEP_BYTES);
-    const bytes = randomFillSync(this.step.subarray(0, Math.max(0, sizeMax - size)));
+    this.step ??= randomFillSync(Buffer.allocUnsafe(STEP_BYTES));
+    // Blocks that differ are not deduplicated. New random bytes would cost more than the write.
+    for (let at = 0; at < STEP_BYTES; at += DISK_BLOCK_BYTES) this.step.writeDoubleBE(size + at, at);
+    const bytes = this.step.subarray(0, Math.max(0, sizeMax - size));
     let file: FileHandle | undefined;
     try {
       file = await open(this.path, 'a', FILE_MODE);
