@@ -1,5 +1,4 @@
-import { contentOf, identityIn, sinceIn } from './answers/answers';
-import { clusterIn } from './answers/clusterIn';
+import { contentOf, identityIn, notJoined, sinceIn } from './answers/answers';
 import { isInfo, isTrimmed } from './answers/answerShapes';
 import { NO_APPENDS } from './appends/appendRequests';
 import { AppendSender } from './appends/AppendSender';
@@ -42,7 +41,7 @@ import { EventClient } from './events/EventClient';
 import { Locks } from './locks/Locks';
 import { BusyNodes } from './nodes/BusyNodes';
 import { Endpoints } from './nodes/Endpoints';
-import { NodeRequests } from './nodes/NodeRequests';
+import { NodeRequests, postOf } from './nodes/NodeRequests';
 import type { Codec, Pairs } from './pairContract';
 import { GetQueue } from './pairs/GetQueue';
 import { PairClient } from './pairs/PairClient';
@@ -56,9 +55,6 @@ import { fetchTransport } from './transports/fetchTransport';
 import { nodeTransport } from './transports/nodeTransport';
 
 const TRIM = {
-  path: '/v1/trim',
-  method: 'POST',
-  headers: { 'content-type': 'application/json' },
   doubt: {
     outcome: 'an earlier try may have trimmed the log, or may still do so',
     advice: 'it is safe to try again',
@@ -246,10 +242,9 @@ export class LogClient {
   async trim(index: number, options: TrimOptions = {}): Promise<Trimmed> {
     this.calls.check('trim', options);
     if (typeof index !== 'number') throw wrongType('the index of a trim must be a number', index);
-    const body = JSON.stringify(options.force === true ? { index, force: true } : { index });
-    const { identity } = this.calls.cluster;
-    const headers = { ...TRIM.headers, ...(identity !== null && { 'mokka-if-identity': identity }) };
-    return this.calls.request({ ...TRIM, headers, body }, options, (answer) => contentOf(answer, isTrimmed));
+    const force = options.force === true || undefined;
+    const request = { ...TRIM, ...postOf('/v1/trim', { index, force }, this.calls.cluster.identity) };
+    return this.calls.request(request, options, (answer) => contentOf(answer, isTrimmed));
   }
 
   /**
@@ -279,7 +274,11 @@ export class LogClient {
    */
   async clusterIdentity(options: RequestOptions = {}): Promise<string> {
     this.calls.check('clusterIdentity', options);
-    return this.calls.request({ path: '/v1/info' }, options, clusterIn);
+    return this.calls.request({ path: '/v1/info' }, options, (answer) => {
+      const { identity } = contentOf(answer, isInfo);
+      if (identity == null) throw notJoined(answer.url);
+      return identity;
+    });
   }
 
   /**

@@ -4,16 +4,12 @@ import type { LogStart, RequestOptions } from './contract';
 import type { LogEntry } from '../shared/contract';
 import type { Codec } from './pairContract';
 import type { Transaction } from './transactionContract';
+import type { LogEvent } from './eventContract';
 
 /** A plain append, as a consumer's handler gets it. */
-export interface ConsumedEvent<Value = string> {
-  /** The entry's hash. Use it as an idempotency key: unlike the index, no restore uses it again. */
-  readonly id: string;
+export interface ConsumedEvent<Value = string> extends LogEvent<Value> {
   /** The whole key, with its prefix. */
   readonly key: string;
-  readonly value: Value;
-  readonly index: number;
-  readonly entry: LogEntry;
 }
 
 /** The second argument of a handler. */

@@ -11,16 +11,7 @@ export {
   type RequestErrorCode,
 } from '../shared/requestErrors';
 export { AppendManyError } from './clientErrors';
-export type {
-  BatchContext,
-  BatchHandler,
-  ConsumedEvent,
-  Consumer,
-  EventHandler,
-  FailedEvent,
-  HandlerContext,
-  HandlingOptions,
-} from './consumerContract';
+export type * from './consumerContract';
 export {
   consume,
   consumeBatches,
@@ -42,31 +33,8 @@ export {
   type RetryOptions,
 } from './consumers/operations';
 export { RetryLater, type RetryLaterOptions } from './consumers/RetryLater';
-export type {
-  ConsumerList,
-  ConsumerStatus,
-  DeadEvent,
-  FailingEvent,
-  OldestEvent,
-  PausedEvent,
-} from '../shared/consumers/consumerStatus';
-export type {
-  Appended,
-  AppendManyOptions,
-  AppendOptions,
-  ConnectOptions,
-  EntriesOptions,
-  EntriesPage,
-  EraseOptions,
-  FollowOptions,
-  HistoryOptions,
-  KeyOptions,
-  LogStart,
-  NewLog,
-  RequestOptions,
-  ScanOptions,
-  TrimOptions,
-} from './contract';
+export type * from '../shared/consumers/consumerStatus';
+export type * from './contract';
 export type {
   Erased,
   ErasingMember,
@@ -81,28 +49,11 @@ export type {
   TransactionRange,
   Trimmed,
 } from '../shared/contract';
-export type { EventFollowOptions, Events, EventScanOptions, LogEvent } from './eventContract';
+export type * from './eventContract';
 export { keepHolding } from './locks/keepHolding';
 export { LogClient } from './LogClient';
-export type {
-  Codec,
-  HoldOptions,
-  KeepHoldingOptions,
-  ListOptions,
-  Lock,
-  Pair,
-  PairChange,
-  Pairs,
-  PutOptions,
-  WatchOptions,
-} from './pairContract';
-export type {
-  Transaction,
-  TransactionEvents,
-  TransactionOptions,
-  TransactionPairs,
-  TransactionResult,
-} from './transactionContract';
+export type * from './pairContract';
+export type * from './transactionContract';
 
 /**
  * Returns a client for the cluster at these endpoints. It sends nothing yet, so a node that is down causes no

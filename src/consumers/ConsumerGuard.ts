@@ -6,7 +6,7 @@ import { RequestError } from '../shared/requestErrors';
 import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
-import { BackgroundRead } from './records/BackgroundRead';
+import { BackgroundRead, nullIfRefused } from './records/BackgroundRead';
 import { firstNeededOf, nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
 import { readConsumers } from './records/readConsumers';
 import { RecentNeeded } from './RecentNeeded';
@@ -71,8 +71,7 @@ export class ConsumerGuard implements TrimGuard {
           firsts[at] = Math.min(firsts[at] ?? 0, await firstNeededOf(reads, consumer, order));
       return firsts;
     } catch (thrown) {
-      if (thrown instanceof RequestError) return null;
-      throw thrown;
+      return nullIfRefused(thrown);
     }
   }
 

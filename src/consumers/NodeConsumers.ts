@@ -9,7 +9,7 @@ import type { ConsumerNode } from '../mokka/requests/ConsumerNode';
 import type { Reached } from '../shared/consumers/work';
 import { workingCount } from '../shared/consumers/workerPairs';
 import { waitAtMost } from '../system/waitAtMost';
-import { BackgroundRead } from './records/BackgroundRead';
+import { BackgroundRead, nullIfRefused } from './records/BackgroundRead';
 import { ConsumerGuard } from './ConsumerGuard';
 import { firstNeededOf } from './passedConsumers';
 import { hasAge } from './status/hasAge';
@@ -153,14 +153,9 @@ export class NodeConsumers implements ConsumerApi {
   private async readLoads(): Promise<Rows['loads']> {
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), COUNT_WAIT_MS);
-    try {
-      return new Map((await this.requests.loads(late.signal)).map((load) => [load.index, load]));
-    } catch (thrown) {
-      if (thrown instanceof RequestError) return null;
-      throw thrown;
-    } finally {
-      clearTimeout(timer);
-    }
+    const loads = await this.requests.loads(late.signal).catch(nullIfRefused);
+    clearTimeout(timer);
+    return loads && new Map(loads.map((load) => [load.index, load]));
   }
 
   private async rowOf(consumer: SavedConsumer, due: number, selection: ConsumerSelection): Promise<Row> {

@@ -15,6 +15,7 @@ import {
 import { LeaderConsumers } from './leader/LeaderConsumers';
 import { silentWorker } from './records/workErrors';
 import { SWEEP_WAIT_MS } from '../limits/consumers';
+import { nullIfRefused } from './records/BackgroundRead';
 
 /** A request that renews a pair waits for at most this share of its TTL. The rest is for the next job. */
 const WAIT_SHARE_OF_TTL = 1 / 3;
@@ -60,11 +61,7 @@ export class WorkRequests {
 
   /** Asks the leader to delete void records. If that fails, the next leader does it. */
   async sweep(): Promise<void> {
-    await this.call({ kind: 'sweep' }, SWEEP_WAIT_MS, new AbortController().signal).catch(
-      (thrown: unknown) => {
-        if (!(thrown instanceof RequestError)) throw thrown;
-      },
-    );
+    await this.call({ kind: 'sweep' }, SWEEP_WAIT_MS, new AbortController().signal).catch(nullIfRefused);
   }
 
   private async join(
@@ -127,11 +124,7 @@ export class WorkRequests {
   /** A pair that cannot be deleted expires. */
   private async deletePair(name: string, { id, index: ifIndex, identity }: Ticket): Promise<void> {
     const key = recordKeysOf(name).worker + id;
-    await this.node.logApi
-      .push(key, { value: '' }, { kv: 'delete', ifIndex, identity })
-      .catch((thrown: unknown) => {
-        if (!(thrown instanceof RequestError)) throw thrown;
-      });
+    await this.node.logApi.push(key, { value: '' }, { kv: 'delete', ifIndex, identity }).catch(nullIfRefused);
   }
 
   private async pass(request: WorkRequest, signal: AbortSignal): Promise<StoredWork> {

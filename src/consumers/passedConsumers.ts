@@ -7,10 +7,10 @@ import { nameOf } from './backlog/Backlog';
 import { isEvent, stepOfPrefix } from './backlog/EventReads';
 import { theConsumer } from '../shared/consumers/consumerWords';
 import { CONSUMERS_PREFIX } from '../shared/consumers/records';
-import { RequestError } from '../shared/requestErrors';
 import { PASSED_WAIT_MS } from '../limits/consumers';
 import { waitAtMost } from '../system/waitAtMost';
 import { readConsumers, type Reads } from './records/readConsumers';
+import { nullIfRefused } from './records/BackgroundRead';
 
 /** The consumers that a trim names. More would bury its advice. */
 const NAMED_CONSUMERS_MAX = 10;
@@ -30,10 +30,7 @@ export async function readPassed(reads: Reads, logNumber: number): Promise<Passe
 
 /** As {@link readPassed}, but null if the read is refused or late, as at a follower with a full disk. */
 export async function readPassedInTime(reads: Reads, logNumber: number): Promise<PassedConsumers | null> {
-  const read = readPassed(reads, logNumber).catch((thrown: unknown) => {
-    if (thrown instanceof RequestError) return null;
-    throw thrown;
-  });
+  const read = readPassed(reads, logNumber).catch(nullIfRefused);
   await waitAtMost(PASSED_WAIT_MS, read);
   return Promise.race([read, Promise.resolve(null)]);
 }

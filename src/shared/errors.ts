@@ -29,8 +29,7 @@ export class StartError extends Error {
 }
 
 /** The error codes of command-line programs for problems with their files. */
-export type FileErrorCode =
-  'TARGET_EXISTS' | 'BACKUP_DAMAGED' | 'BACKUP_FOREIGN' | 'SAME_CLUSTER' | 'FILE_FAILED';
+export type FileErrorCode = keyof typeof FILE_EXIT_STATUS;
 
 const FILE_EXIT_STATUS = {
   TARGET_EXISTS: 7,
@@ -38,7 +37,7 @@ const FILE_EXIT_STATUS = {
   BACKUP_FOREIGN: 9,
   SAME_CLUSTER: 10,
   FILE_FAILED: 11,
-} as const satisfies Record<FileErrorCode, number>;
+};
 
 /**
  * A program could not read or write a file or stdout. Each code has its own exit status; 1 to 6 are those of

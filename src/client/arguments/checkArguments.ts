@@ -1,11 +1,5 @@
 import { badArgument, type RequestError } from '../../shared/requestErrors';
-import {
-  isTtl,
-  IDEMPOTENCY_KEY_BYTES_MAX,
-  RENEWABLE_MS_MAX,
-  TTL_MS_MAX,
-  TTL_MS_MIN,
-} from '../../shared/limits';
+import { IDEMPOTENCY_KEY_BYTES_MAX, RENEWABLE_MS_MAX, TTL_MS_MAX, TTL_MS_MIN } from '../../shared/limits';
 import { isAscii } from './sessions';
 import { IDENTITY } from '../../shared/contract';
 import { conversionAdvice } from '../../shared/conversionAdvice';
@@ -14,6 +8,9 @@ import { conversionAdvice } from '../../shared/conversionAdvice';
  * Checks of arguments, for programs in plain JavaScript or with casts. A mistake that would change a result
  * is refused.
  */
+
+const TTL_RANGE = `of ms from ${TTL_MS_MIN} to ${TTL_MS_MAX} (ten years)`;
+const LOCK_RANGE = `of ms from ${TTL_MS_MIN} to ${RENEWABLE_MS_MAX} (5 minutes)`;
 
 /**
  * Converts a deadline to a number of ms. It may be a string, as from an environment variable.
@@ -34,9 +31,14 @@ export function msOf(deadline: unknown): number {
  * @throws RequestError BAD_ARGUMENT
  */
 export function wholeNumber(name: string, given: unknown): number {
+  return between(0, Infinity, name, given, 'from 0 to 2^53 - 1');
+}
+
+/** As {@link wholeNumber}, within a range. @param range its words for the error */
+export function between(min: number, max: number, name: string, given: unknown, range?: string): number {
   const number = wholeNumberIn(given);
-  if (number !== null) return number;
-  throw wrongType(`${name} must be a whole number from 0 to 2^53 - 1`, given);
+  if (number !== null && number >= min && number <= max) return number;
+  throw wrongType(`${name} must be a whole number ${range ?? `from ${min} to ${max}`}`, given);
 }
 
 /**
@@ -51,18 +53,12 @@ export function wholeNumberIn(given: unknown): number | null {
 
 /** Returns the TTL of a put; undefined if it has none. @throws RequestError BAD_ARGUMENT */
 export function ttlMsOf(given: unknown): number | undefined {
-  return given == null ? undefined : timeUpTo(TTL_MS_MAX, 'ttlMs', 'ten years', given);
+  return given == null ? undefined : between(TTL_MS_MIN, TTL_MS_MAX, 'ttlMs', given, TTL_RANGE);
 }
 
 /** Returns the TTL of a lock. @throws RequestError BAD_ARGUMENT */
 export function lockMsOf(given: unknown): number {
-  return timeUpTo(RENEWABLE_MS_MAX, 'ttlMs of hold', '5 minutes', given);
-}
-
-function timeUpTo(max: number, name: string, maxInWords: string, given: unknown): number {
-  const ms = wholeNumberIn(given);
-  if (ms !== null && isTtl(ms, max)) return ms;
-  throw wrongType(`${name} must be a whole number of ms from ${TTL_MS_MIN} to ${max} (${maxInWords})`, given);
+  return between(TTL_MS_MIN, RENEWABLE_MS_MAX, 'ttlMs of hold', given, LOCK_RANGE);
 }
 
 /**
@@ -184,9 +180,8 @@ export function identityOf(given: unknown): string | null {
 
 /** Returns an upper bound from `min` on; Infinity if none is given. @throws RequestError BAD_ARGUMENT */
 export function boundOf(name: string, given: unknown, min = 0): number {
-  const bound = given == null || given === Infinity ? Infinity : (wholeNumberIn(given) ?? -1);
-  if (bound >= min) return bound;
-  throw wrongType(`${name} must be a whole number of at least ${min}`, given);
+  if (given == null || given === Infinity) return Infinity;
+  return between(min, Infinity, name, given, `of at least ${min}`);
 }
 
 /**

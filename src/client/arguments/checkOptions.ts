@@ -101,7 +101,7 @@ const OPTIONS = {
   since: { own: REQUEST },
 } satisfies Record<string, CallOptions>;
 
-type Call = keyof typeof OPTIONS;
+export type Call = keyof typeof OPTIONS;
 
 /** The options with a simple type. The others are checked where they are converted. */
 const TYPES: ReadonlyMap<string, 'boolean' | 'function'> = new Map([

@@ -15,7 +15,7 @@ import {
   ttlMsOf,
   wholeNumber,
 } from '../arguments/checkArguments';
-import { checkOptions } from '../arguments/checkOptions';
+import { checkOptions, type Call } from '../arguments/checkOptions';
 import { randomSession } from '../arguments/sessions';
 import { badArgument, RequestError, TrimmedError } from '../../shared/requestErrors';
 import { CLIENT_WAITING_MAX } from '../clientLimits';
@@ -101,7 +101,7 @@ export class ClientCalls {
   }
 
   /** Checks that a call may begin. @throws RequestError BAD_COMMAND after `close`; BAD_ARGUMENT */
-  check(call: Parameters<typeof checkOptions>[0], options: unknown): void {
+  check(call: Call, options: unknown): void {
     if (this.closed !== null) throw this.nodeEnd?.error ?? closedError('nothing was sent');
     checkOptions(call, options);
   }

@@ -33,7 +33,18 @@ export class RequestSlots {
       return;
     }
     if (this.waiting.size >= CLIENT_WAITING_MAX) throw tooManyWait();
-    await this.wait(ms, signal);
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const leaveWith = (settle: () => void) => (): void => {
+      this.waiting.delete(go);
+      cancel();
+      settle();
+    };
+    const go = leaveWith(resolve);
+    const late = leaveWith(() => reject(this.lateError(ms)));
+    const abort = leaveWith(() => reject(signal?.reason));
+    const cancel = together(onTimeout(ms, late), onAbort(signal, abort));
+    this.waiting.add(go);
+    await promise;
   }
 
   /** Frees a slot, and passes it to the next waiting caller. */
@@ -41,30 +52,6 @@ export class RequestSlots {
     const [next] = this.waiting;
     if (next === undefined) this.inFlight--;
     else next();
-  }
-
-  private wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const leave = (): void => {
-        this.waiting.delete(go);
-        cancel();
-      };
-      const go = (): void => {
-        leave();
-        resolve();
-      };
-      const abort = (): void => {
-        leave();
-        // The caller's own reason, whatever it is.
-        reject(signal?.reason as Error);
-      };
-      const late = (): void => {
-        leave();
-        reject(this.lateError(ms));
-      };
-      const cancel = together(onTimeout(ms, late), onAbort(signal, abort));
-      this.waiting.add(go);
-    });
   }
 }
 

@@ -8,11 +8,10 @@ import { checkKey, textOf } from '../arguments/checkArguments';
 import { Fault } from '../clientErrors';
 import type { EraseOptions, RequestOptions } from '../contract';
 import type { ClientCalls } from './ClientCalls';
-
-const POST = { method: 'POST', headers: { 'content-type': 'application/json' } } as const;
+import { postOf } from '../nodes/NodeRequests';
 
 /** A check of no conditions answers with the index of the last log, which a quorum has confirmed. */
-const LAST_INDEX = { ...POST, path: '/v1/check', body: '{"conditions":[]}' };
+const LAST_INDEX = postOf('/v1/check', { conditions: [] });
 
 const doubt = {
   outcome: 'an earlier try may have erased the values, or may still do so',
@@ -42,9 +41,7 @@ export function requestErasure(
   options: RequestOptions,
 ): Promise<Erased> {
   calls.throwIfEnded(options.signal);
-  const headers = { ...POST.headers, ...(identity !== null && { 'mokka-if-identity': identity }) };
-  const body = JSON.stringify(erasure);
-  const content = { ...POST, path: '/v1/erase', headers, body, doubt, waitMs: ERASURE_WAIT_MS };
+  const content = { ...postOf('/v1/erase', erasure, identity), doubt, waitMs: ERASURE_WAIT_MS };
   return calls.request(content, options, erasedIn);
 }
 

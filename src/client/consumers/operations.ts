@@ -13,12 +13,13 @@ import { flag, listOf, nullable, objectOf, whole, type Shape } from '../../share
 import { contentOf } from '../answers/answers';
 import { isEntry } from '../answers/answerShapes';
 import { wholeNumber, wrongType } from '../arguments/checkArguments';
-import type { checkOptions } from '../arguments/checkOptions';
+import type { Call } from '../arguments/checkOptions';
 import { randomSession } from '../arguments/sessions';
 import type { LogStart, RequestOptions } from '../contract';
 import type { LogClient } from '../LogClient';
 import { firstIndex } from '../reads/readers';
 import { checkClient, checkName, startOf } from './settings';
+import { postOf } from '../nodes/NodeRequests';
 
 const RESULTS: { readonly [Action in ChangeAction]: Shape<ChangeResults[Action]> } = {
   retry: objectOf<Retried>({ failingKeys: whole, revived: whole, isRunning: flag }),
@@ -178,7 +179,7 @@ function onlyOf({ only }: { readonly only?: readonly number[] }): readonly numbe
 
 /** Checks the arguments that all operations have, and returns the function that sends one. */
 function changesOf(
-  call: Parameters<typeof checkOptions>[0],
+  call: Call,
   log: LogClient,
   name: string,
   options: RequestOptions,
@@ -190,12 +191,7 @@ function changesOf(
   checkName(name);
   log.calls.check(call, options);
   return async (action, fields) => {
-    const request = {
-      path: `/v1/consumers/${action}`,
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ name, ...fields }),
-    } as const;
+    const request = postOf(`/v1/consumers/${action}`, { name, ...fields });
     try {
       return await log.calls.request(request, options, (answer) => contentOf(answer, RESULTS[action]));
     } catch (cause) {

@@ -1,6 +1,6 @@
 /** Checks the arguments of `consume` and `consumeBatches`, and fills in the defaults. */
-import { checkKey, isDate, wholeNumberIn, wrongType } from '../arguments/checkArguments';
-import { checkOptions } from '../arguments/checkOptions';
+import { checkKey, isDate, wholeNumberIn, wrongType, between } from '../arguments/checkArguments';
+import { checkOptions, type Call } from '../arguments/checkOptions';
 import { callerContext, type InContext } from '../calls/callerContext';
 import { badArgument } from '../../shared/requestErrors';
 import { TIMER_MS_MAX } from '../clientLimits';
@@ -56,8 +56,7 @@ export function settingsOf<Value>(
   options: Options<Value>,
   handler: EventHandler<Value>,
 ): Settings {
-  checkCall('consume', log, name, handler);
-  checkOptions('consume', options);
+  checkCall('consume', log, name, options, handler);
   return {
     ...sharedSettingsOf(log, name, options),
     maxEvents: 1,
@@ -72,8 +71,7 @@ export function batchSettingsOf<Value>(
   options: Options<Value> & { readonly maxEvents?: number | undefined },
   handler: BatchHandler<Value>,
 ): Settings {
-  checkCall('consumeBatches', log, name, handler);
-  checkOptions('consumeBatches', options);
+  checkCall('consumeBatches', log, name, options, handler);
   if ((options.order ?? 'log') !== 'log')
     throw badArgument("consumeBatches keeps the order of the whole log: leave out order, or give 'log'");
   return {
@@ -85,13 +83,14 @@ export function batchSettingsOf<Value>(
   };
 }
 
-function checkCall(call: string, log: LogClient, name: string, handler: unknown): void {
+function checkCall(call: Call, log: LogClient, name: string, options: unknown, handler: unknown): void {
   checkClient(`the first argument of ${call}`, log);
   checkName(name);
   if (typeof handler !== 'function')
     throw wrongType(`${call}(log, name, options, handler) takes a function as its handler`, handler);
   if (Object.prototype.toString.call(handler).includes('Generator'))
     throw badArgument(`the handler of ${call} must not be a generator, whose code would never run`);
+  checkOptions(call, options);
 }
 
 function sharedSettingsOf<Value>(
@@ -187,10 +186,4 @@ function retryMsOf(given: unknown): Settings['retryMs'] {
   const first = between(1, TIMER_MS_MAX, 'retryMs', pauses[0]);
   const longest = pauses[1] ?? Math.max(first, RETRY_MS[1]);
   return [first, between(first, TIMER_MS_MAX, 'the longest pause in retryMs', longest)];
-}
-
-function between(min: number, max: number, name: string, given: unknown): number {
-  const number = wholeNumberIn(given);
-  if (number !== null && number >= min && number <= max) return number;
-  throw wrongType(`${name} must be a whole number from ${min} to ${max}`, given);
 }

@@ -13,6 +13,7 @@ import { isPromise } from '../waits';
 import { pauseIn } from './RetryLater';
 import { RefusedValueError } from '../pairs/RefusedValueError';
 import { isGiveUp } from './GiveUp';
+import { eventOf } from '../pairs/PrefixCodec';
 
 /** Parses an event's value, and calls the handler or `onInvalid`. */
 export type HandleEvent = (entry: LogEntry, context: HandlerContext) => unknown;
@@ -106,8 +107,4 @@ function parserOf<Value>({ codec, onInvalid }: CodecOptions<Value>): Parser<Valu
       return onInvalid(entry.log.key, error, entry);
     },
   };
-}
-
-function eventOf<Value>(entry: LogEntry, value: Value): ConsumedEvent<Value> {
-  return { id: entry.hash, key: entry.log.key, value, index: entry.index, entry };
 }

@@ -4,7 +4,7 @@ import { RequestError } from '../../shared/requestErrors';
 import { Fault } from '../clientErrors';
 import { CLIENT_LOCK_RENEW_SHARE, CLIENT_LOCK_RETRY_SHARE } from '../clientLimits';
 import { pauseAfter } from '../nodes/Deadline';
-import type { NodeRequests } from '../nodes/NodeRequests';
+import { postOf, type NodeRequests } from '../nodes/NodeRequests';
 import { RENEWED_PAIRS_MAX } from '../../shared/limits';
 import type { HttpRequest } from '../transports/HttpRequest';
 import type { HeldLock } from './HeldLock';
@@ -21,8 +21,6 @@ const CLIENT_RENEWAL_KEYS_LENGTH_MAX = 128 * 1024;
  * overdue answer is usual, and must not close the idle connections each time.
  */
 const CLIENT_RENEWALS_UNANSWERED_MAX = 2;
-
-const RENEW = { path: '/v1/renew', method: 'POST', headers: { 'content-type': 'application/json' } } as const;
 
 /** A lock, and its next renewal. */
 interface Plan {
@@ -110,7 +108,7 @@ export class Renewals {
     const { requests } = this;
     const locks = batch.map(({ lock }) => lock);
     const pairs = locks.map(({ key, index }) => ({ key, index }));
-    const body = JSON.stringify({ pairs, identity: locks[0]?.identity });
+    const content = postOf('/v1/renew', { pairs, identity: locks[0]?.identity });
     // A response that comes after the TTL is of no use. The timeout also limits the number of open requests.
     const ms = Math.min(requests.idle, Math.max(...locks.map(({ ttlMs }) => ttlMs)));
     const request = requests.newRequest(undefined, node);
@@ -121,7 +119,7 @@ export class Renewals {
     }
     this.open.add(request);
     try {
-      const answer = await requests.answerTo(request, { ...RENEW, body }, () => ms);
+      const answer = await requests.answerTo(request, content, () => ms);
       for (const plan of batch) plan.unanswered = 0;
       const { results } = contentOf(answer, isRenewed);
       if (results.length !== batch.length) throw noAnswer(answer);

@@ -143,14 +143,11 @@ export class Endpoints {
 }
 
 function baseOf(endpoint: string): string {
-  let url: URL;
-  try {
-    url = new URL(endpoint);
-  } catch {
+  const url = URL.parse(endpoint);
+  if (url === null)
     throw badArgument(
       `endpoint ${JSON.stringify(endpoint)} is not a valid URL: write it like http://127.0.0.1:2100`,
     );
-  }
   if (!['http:', 'https:'].includes(url.protocol) || url.search !== '' || url.hash !== '')
     throw badArgument(
       `endpoint ${JSON.stringify(endpoint)} must begin with http:// or https://, and have no ? or #: write it like http://127.0.0.1:2100`,

@@ -47,6 +47,12 @@ export interface RequestContent {
   readonly finalCode?: RequestErrorCode;
 }
 
+/** A request with a body of JSON. @param identity the cluster that its indexes are of, for a header */
+export function postOf(path: string, content: object, identity: string | null = null): RequestContent {
+  const headers = { 'content-type': 'application/json', ...(identity && { 'mokka-if-identity': identity }) };
+  return { path, method: 'POST', headers, body: JSON.stringify(content) };
+}
+
 /** Sends requests to the given endpoints, and to no other address. */
 export class NodeRequests {
   /** The response times of all requests except appends, which wait for disks. */

@@ -43,7 +43,11 @@ export class PrefixCodec {
     try {
       text = codec === undefined ? value : codec.stringify(value);
     } catch (cause) {
-      throw refusal('stringify', key, 'nothing was sent', cause);
+      throw new RefusedValueError(
+        `stringify refused the value of ${JSON.stringify(key)}`,
+        cause,
+        ': nothing was sent',
+      );
     }
     if (typeof text === 'string') return text;
     const subject = `the value of ${JSON.stringify(key)}`;
@@ -67,7 +71,7 @@ export class PrefixCodec {
 
   /** As {@link decode}, for a plain append. @throws RequestError ERASED; BAD_ARGUMENT */
   decodeEvent(entry: LogEntry, advice = 'change the codec'): LogEvent<unknown> {
-    const { hash, index, log } = entry;
+    const { index, log } = entry;
     if (entry.erased)
       throw new RequestError(
         'ERASED',
@@ -80,16 +84,22 @@ export class PrefixCodec {
         'the parse of a codec for events must return a value, not a promise: only consume awaits it',
       );
     }
-    return { id: hash, key: this.shortKey(log.key), value, index, entry };
+    return eventOf(entry, value, this.shortKey(log.key));
   }
 
-  private parse(key: string, text: string, advice: string, index?: number): unknown {
+  /** @param index of an event, since its key may have many */
+  private parse(key: string, text: string, advice: string, index = 0): unknown {
     try {
       return this.codec === undefined ? text : this.codec.parse(text);
     } catch (cause) {
-      throw refusal('parse', key, advice, cause, index);
+      const subject = JSON.stringify(key) + (index === 0 ? '' : ` in log ${index}`);
+      throw new RefusedValueError(`parse refused the value of ${subject}`, cause, `: ${advice}`);
     }
   }
+}
+
+export function eventOf<Value>(entry: LogEntry, value: Value, key = entry.log.key): LogEvent<Value> {
+  return { id: entry.hash, key, value, index: entry.index, entry };
 }
 
 /** The fields of a pair that expires. Other pairs have none of them. */
@@ -102,16 +112,4 @@ export function ttlOf({
 
 function isCodec(codec: Partial<Codec<unknown>> | null): boolean {
   return typeof codec?.parse === 'function' && typeof codec.stringify === 'function';
-}
-
-/** The error for a codec that has thrown. @param index of an event, since its key may have many */
-function refusal(
-  name: keyof Codec<unknown>,
-  key: string,
-  ending: string,
-  cause: unknown,
-  index = 0,
-): RefusedValueError {
-  const subject = JSON.stringify(key) + (index === 0 ? '' : ` in log ${index}`);
-  return new RefusedValueError(`${name} refused the value of ${subject}`, cause, `: ${ending}`);
 }

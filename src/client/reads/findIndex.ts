@@ -1,7 +1,6 @@
-/**
- * Finds the end of the log, or a time in it, by reading single logs. Nodes of every release can answer that.
- */
+/** Finds the end of the log, or a time in it, by reading single logs. */
 import type { LogEntry } from '../../shared/contract';
+import { ForbiddenKeyError, TrimmedError } from '../../shared/requestErrors';
 
 type LogTime = Pick<LogEntry, 'createdAt'>;
 
@@ -61,15 +60,10 @@ export async function indexAt(time: number, known: number, get: GetLog): Promise
   return later;
 }
 
-/**
- * Handles the error for a log that cannot be read. Returns its `createdAt` if it is outside the token's
- * prefixes, or the error if it is trimmed. Throws any other error. It checks `code`, because the errors of
- * the command-line programs are of another class.
- */
+/** Takes the error for a log that is trimmed, or beyond the token's prefixes. Throws any other. */
 function hiddenLog(thrown: unknown): LogTime | Error {
-  if (!(thrown instanceof Error && 'code' in thrown)) throw thrown;
-  if (thrown.code === 'TRIMMED') return thrown;
-  if (thrown.code === 'FORBIDDEN' && 'createdAt' in thrown && typeof thrown.createdAt === 'number')
+  if (thrown instanceof TrimmedError) return thrown;
+  if (thrown instanceof ForbiddenKeyError && thrown.createdAt !== undefined)
     return { createdAt: thrown.createdAt };
   throw thrown;
 }

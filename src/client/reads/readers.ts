@@ -227,16 +227,13 @@ export async function firstIndex(
   from: unknown,
   request: RequestOptions,
 ): Promise<number> {
-  if (from === 'end') return (await calls.beforeAppends(endOf(calls, request))) + 1;
+  if (from === 'end')
+    return (await calls.beforeAppends(searchOf(calls, request).then((search) => lastIndex(...search)))) + 1;
   if (typeof from === 'string' && /[^\d\s]/.test(from))
     throw wrongType("from must be a whole number, 'end' or a Date", from);
   if (!isDate(from)) return wholeNumber('from', from);
   if (Number.isNaN(from.getTime())) throw badArgument('from is an invalid Date');
   return indexAt(from.getTime(), ...(await searchOf(calls, request)));
-}
-
-async function endOf(calls: ClientCalls, request: RequestOptions): Promise<number> {
-  return lastIndex(...(await searchOf(calls, request)));
 }
 
 /**

@@ -1,33 +1,25 @@
-import type { Entry } from '../../entry/Entry';
 import {
   BEGIN_SOON_MS,
   BEGIN_STEP_KEYS,
   KEY_LOADS_MAX,
-  LIMIT_NOTICE_MS,
   SAVED_PAUSE_MS,
-  SURPLUS_EVENTS,
-  SURPLUS_FROM_SHARE,
-  SURPLUS_MS,
   READY_KEYS_MAX,
 } from '../../limits/work';
 import type { ConsumerNode } from '../../mokka/requests/ConsumerNode';
 import { isFailing, isPause, REVIVED, type DeadRecord } from '../../shared/consumers/eventRecords';
-import { BEHIND_KEYS_MAX } from '../../shared/consumers/recordLimits';
 import { Wait, type BehindKey } from '../backlog/BehindKey';
-import type { EventTaker } from '../backlog/MainReader';
-import type { RecordWrites } from '../backlog/RecordWrites';
-import { atLimit, ENDED_WORKER, slowed } from '../records/workErrors';
+import { ENDED_WORKER, slowed } from '../records/workErrors';
 import { Alarm } from './Alarm';
-import { BLAME, FailingKeys, type FailingParts } from './FailingKeys';
-import { KeyLoads, type LoadParts } from './KeyLoads';
+import { BLAME, FailingKeys } from './FailingKeys';
+import { Intake, type IntakeParts } from './Intake';
+import { KeyLoads } from './KeyLoads';
 import { PausedKeys } from './PausedKeys';
 import { ReadyKeys } from './ReadyKeys';
 import { Slowdown } from './Slowdown';
 import type { Suspects } from './Suspects';
 
-interface QueueParts extends FailingParts, LoadParts {
+interface QueueParts extends IntakeParts {
   readonly node: Pick<ConsumerNode, 'reads'>;
-  readonly writes: RecordWrites;
   readonly suspects: Suspects;
   readonly signal: AbortSignal;
 }
@@ -37,9 +29,10 @@ interface QueueParts extends FailingParts, LoadParts {
  * {@link FailingKeys}, {@link PausedKeys}, {@link KeyLoads}, among the dying, or with the caller of
  * {@link next}. So its events never overlap.
  */
-export class KeyQueue implements EventTaker {
+export class KeyQueue {
   /** Called when {@link next} may have a key again. */
   onReady = (): void => undefined;
+  readonly intake: Intake;
   readonly failing: FailingKeys;
   private readonly alarm = new Alarm(() => this.onReady());
   readonly slowdown = new Slowdown(this.alarm);
@@ -48,14 +41,12 @@ export class KeyQueue implements EventTaker {
   private readonly loads: KeyLoads;
   private hasBegun = false;
   private admitsRetry = false;
-  /** The events that the main reader has brought for keys that were behind already. */
-  private surplus = { count: 0, endsAt: 0 };
-  private limitNoticedAt = -Infinity;
 
   constructor(
     private readonly parts: QueueParts,
     triedAt?: number,
   ) {
+    this.intake = new Intake(parts, this.ready, () => this.onReady());
     this.failing = new FailingKeys(parts, this.alarm, triedAt);
     this.loads = new KeyLoads(parts, this);
   }
@@ -70,42 +61,10 @@ export class KeyQueue implements EventTaker {
     return this.parts.backlog.behind.size - this.ready.newCount;
   }
 
-  /**
-   * Whether the main reader may go on. It stays just ahead of the workers, which keeps the progress small.
-   * Keys that have had a turn do not count, or a few dozen busy ones would stop all others.
-   */
-  get hasCapacity(): boolean {
-    const { backlog, options } = this.parts;
-    const isWithinBudget = backlog.memory.bytes < backlog.budget();
-    if (backlog.isInLogOrder) {
-      const key = backlog.keyOf('log');
-      if (key === undefined) return options.wanted > 0;
-      // Its worker has up to two answers, and the third is read meanwhile.
-      return key.isWhole && key.events.length < 3 * options.wanted && isWithinBudget;
-    }
-    if (this.isAtLimit) return false;
-    const { newCount } = this.ready;
-    return newCount < Math.min(options.wanted, READY_KEYS_MAX) && (isWithinBudget || newCount === 0);
-  }
-
-  /**
-   * The events of busy keys overflow if the main reader is quicker than the workers. They are then read again
-   * by key, which takes far longer. So the reader slows down, but goes on to find other keys.
-   */
-  get waitMs(): number {
-    const { backlog } = this.parts;
-    if (!this.hasCapacity) return Infinity;
-    if (this.surplus.count < SURPLUS_EVENTS || backlog.memory.bytes < SURPLUS_FROM_SHARE * backlog.budget())
-      return 0;
-    const now = performance.now();
-    if (now >= this.surplus.endsAt) this.surplus = { count: 0, endsAt: now + SURPLUS_MS };
-    return this.surplus.count === 0 ? 0 : Math.ceil(this.surplus.endsAt - now);
-  }
-
   /** The first event that neither is done nor waits in a pause. It looks at every key. */
   get firstActive(): number {
     const { backlog } = this.parts;
-    const isHeldUp = this.isAtLimit || (backlog.isInLogOrder && backlog.keyOf('log') !== undefined);
+    const isHeldUp = this.intake.isAtLimit || (backlog.isInLogOrder && backlog.keyOf('log') !== undefined);
     let first = isHeldUp ? Infinity : backlog.next;
     for (const key of backlog.keys) if (key.first < first && !this.isWaiting(key)) ({ first } = key);
     return first;
@@ -147,15 +106,6 @@ export class KeyQueue implements EventTaker {
     }
     this.failing.early.allQueued();
     onQueued();
-  }
-
-  take(event: Entry): void {
-    const { backlog } = this.parts;
-    const key = backlog.add(event);
-    if (key !== null) this.ready.addNew(key);
-    else if (!backlog.isInLogOrder) this.surplus.count++;
-    if (backlog.behind.size === BEHIND_KEYS_MAX) this.parts.saves.progressChanged();
-    this.onReady();
   }
 
   revive(record: DeadRecord): void {
@@ -337,17 +287,6 @@ export class KeyQueue implements EventTaker {
     this.loads.resume();
   }
 
-  /** Tells the workers if the consumer takes no new events. Call it when a save has moved keys to records. */
-  checkLimit(): void {
-    const { store, notices, writes } = this.parts;
-    if (!this.isAtLimit || performance.now() < this.limitNoticedAt + LIMIT_NOTICE_MS) return;
-    this.limitNoticedAt = performance.now();
-    const what = writes.isFull
-      ? 'waiting or dead events for which the cluster’s records have no room'
-      : `${BEHIND_KEYS_MAX} keys with unfinished events`;
-    notices.add(atLimit(store.name, what), () => this.isAtLimit);
-  }
-
   endTurn(key: BehindKey): void {
     this.failing.endTurn(key);
   }
@@ -360,11 +299,6 @@ export class KeyQueue implements EventTaker {
   close(): void {
     this.hasBegun = false;
     this.alarm.close();
-  }
-
-  private get isAtLimit(): boolean {
-    const { writes, backlog } = this.parts;
-    return writes.isFull || backlog.behind.size >= BEHIND_KEYS_MAX;
   }
 
   /** Puts a key where its wait belongs. */

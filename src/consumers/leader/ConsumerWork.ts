@@ -237,7 +237,7 @@ export class ConsumerWork implements SavedWorkers {
       isFull: this.opened.writes.isFull || undefined,
       isSlowed: keys.slowdown.isOn || undefined,
     };
-    keys.checkLimit();
+    keys.intake.checkLimit();
     const hasWaits = Object.values(waits).some((each) => each !== undefined);
     return {
       fields: { crashes, minAgeMs: minAgeMs || undefined, waits: hasWaits ? waits : undefined },
@@ -370,7 +370,7 @@ export class ConsumerWork implements SavedWorkers {
     });
     this.workers.beginWork();
     this.dispatchSoon();
-    await Promise.all([queued, this.reader.run(keys)]);
+    await Promise.all([queued, this.reader.run(keys.intake)]);
   }
 
   private commitDeferred(worker: Worker): Promise<void> {
@@ -396,7 +396,7 @@ export class ConsumerWork implements SavedWorkers {
     setImmediate(() => {
       this.isDispatchDue = false;
       // A batch gets all events that are there, and the reader may need several turns for those.
-      if (backlog.isInLogOrder && backlog.next > next && keys.hasCapacity) {
+      if (backlog.isInLogOrder && backlog.next > next && keys.intake.hasCapacity) {
         this.reader.wake();
         this.dispatchSoon();
         return;

@@ -70,7 +70,7 @@ export class WaitingScan {
   }
 
   /** Resolves when all counts are complete, or the log cannot be read. */
-  run(): Promise<void> {
+  run(): Promise<unknown> {
     return this.scan.run();
   }
 

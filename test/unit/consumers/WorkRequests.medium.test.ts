@@ -1,6 +1,6 @@
 import { RequestError, retryConsumer, skipEvent } from '../../../src';
 import type { WorkCall } from '../../../src/api';
-import { KeyQueue } from '../../../src/consumers/keys/KeyQueue';
+import { Intake } from '../../../src/consumers/keys/Intake';
 import { CONTENDED_REST_MS, READ_STEP_LOGS } from '../../../src/limits/work';
 import { BEHIND_KEYS_MAX } from '../../../src/shared/consumers/recordLimits';
 import { AHEAD_EVENTS_MAX, RETRY_MS, type Ticket } from '../../../src/shared/consumers/work';
@@ -279,7 +279,7 @@ describe('in a backlog of many keys,', () => {
 
   test('the main reader takes only one step of events in a turn of the event loop', async () => {
     await appendKeys(1000);
-    const takes = jest.spyOn(KeyQueue.prototype, 'take');
+    const takes = jest.spyOn(Intake.prototype, 'take');
     const counts: number[] = [];
     outcomeOf(new PlainWorker().send({ concurrency: 1000, limit: 0 }));
     for (let turn = 0; turn < 200; turn++) {

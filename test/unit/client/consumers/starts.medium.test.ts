@@ -1,7 +1,7 @@
 import { consume, LogClient, resetConsumer, skipTrimmedEvents } from '../../../../src/client';
 import { TrimmedError } from '../../../../src/shared/requestErrors';
 import { MainReader } from '../../../../src/consumers/backlog/MainReader';
-import { KeyQueue } from '../../../../src/consumers/keys/KeyQueue';
+import { Intake } from '../../../../src/consumers/keys/Intake';
 import { awaited, containing, fail, never, pass, RECORDS, sleep, TestedNode, hang } from './TestedNode';
 
 const node = new TestedNode();
@@ -102,7 +102,7 @@ describe('a trim', () => {
   test('of unread events rejects done at a new consumer that has saved once', async () => {
     await node.append('a1');
     const { done } = await node.start();
-    jest.spyOn(KeyQueue.prototype, 'take').mockImplementationOnce(() => {
+    jest.spyOn(Intake.prototype, 'take').mockImplementationOnce(() => {
       throw new TrimmedError(50, 'trimmed');
     });
     await node.append('a2');
