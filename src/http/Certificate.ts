@@ -19,7 +19,6 @@ export interface TlsFiles {
   readonly key: string;
 }
 
-/** The contents of the certificate file and of the key file. */
 interface TlsPair {
   readonly cert: Buffer;
   readonly key: Buffer;
@@ -33,7 +32,6 @@ export interface CertificateListener {
   expires(problem: string): void;
 }
 
-/** The lowest version of TLS that the server accepts. */
 export const TLS_VERSION_MIN = 'TLSv1.2';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -44,29 +42,25 @@ const DAY_MS = 24 * 60 * 60 * 1000;
  * of the two files is written yet.
  */
 export class Certificate {
-  private pair: TlsPair;
+  /** The certificate and key for a new server. Only this class sets it. */
+  options: TlsPair;
   private current: X509Certificate;
   private reported: string | null = null;
-  private timer: NodeJS.Timeout | null = null;
+  private timer: NodeJS.Timeout | undefined;
 
   private constructor(
     private readonly files: TlsFiles,
     private readonly watched: WatchedFiles,
     private readonly listener: CertificateListener,
   ) {
-    this.pair = readPair(files);
-    this.current = new X509Certificate(this.pair.cert);
+    this.options = readPair(files);
+    this.current = new X509Certificate(this.options.cert);
   }
 
   /** @throws StartError BAD_CONFIG when the files cannot be used */
   static open(files: TlsFiles, listener: CertificateListener): Promise<Certificate> {
     const watched = new WatchedFiles([files.cert, files.key]);
     return watched.open(() => new Certificate(files, watched, listener));
-  }
-
-  /** The certificate and key for a new server. */
-  get options(): TlsPair {
-    return this.pair;
   }
 
   /** When the certificate expires, ms since 1970. */
@@ -99,14 +93,14 @@ export class Certificate {
   }
 
   close(): void {
-    if (this.timer !== null) clearInterval(this.timer);
+    clearInterval(this.timer);
   }
 
   private async poll(server: Server): Promise<void> {
     const renew = (): void => {
-      this.pair = readPair(this.files);
-      this.current = new X509Certificate(this.pair.cert);
-      server.setSecureContext({ ...this.pair, minVersion: TLS_VERSION_MIN });
+      this.options = readPair(this.files);
+      this.current = new X509Certificate(this.options.cert);
+      server.setSecureContext({ ...this.options, minVersion: TLS_VERSION_MIN });
     };
     await this.watched.poll(renew, (error) => this.listener.unusable(error));
     const { problem } = this;

@@ -23,7 +23,6 @@ const HTTP_HALF_CLOSED_PROBE_MS = 500;
  */
 export const HTTP_HALF_CLOSED_PROBE_MS_MAX = 2 * HTTP_IDLE_MS;
 
-/** How a connection is used. */
 interface Use {
   /** Requests of the client that are not answered yet, in order. */
   readonly unanswered: HttpExchange[];
@@ -50,7 +49,6 @@ export class Connections {
     private readonly max: () => number,
   ) {}
 
-  /** Whether no connection has an unanswered request. */
   get isIdle(): boolean {
     return this.requests === 0;
   }
@@ -88,7 +86,6 @@ export class Connections {
     return !socket.destroyed;
   }
 
-  /** Whether this connection has an unanswered request. */
   isAnswering(socket: Duplex): boolean {
     return socket instanceof Socket && (this.open.get(socket)?.unanswered.length ?? 0) > 0;
   }

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   createServer,
   type IncomingMessage,
@@ -39,7 +40,9 @@ import { allowedBy, RouteTable, type RouteMatch } from './RouteTable';
 import { hasLines, refuseUnsupported } from './requests/requestBody';
 import type { RouteContext, ServedRoute } from './contract/Route';
 import { type Certificate, TLS_VERSION_MIN } from './Certificate';
-import { invariant } from '../shared/errors';
+import { invariant, toError } from '../shared/errors';
+import { waitAtMost } from '../system/waitAtMost';
+import type { Incoming } from './answers/messages';
 
 /**
  * Connections that the operating system keeps until the node accepts them. The readers of a node that has
@@ -56,16 +59,10 @@ const HTTPS_HANDSHAKES_MAX = 1100;
 /** How often connections are checked against the header timeout, HTTP_HEAD_MS, in ms. */
 const HTTP_POLL_MS = 2000;
 
-/** Who may use a server on the network. */
-export interface Guards {
-  readonly tokens: Tokens;
-  readonly origins: Origins;
-}
-
 export interface HttpServerOptions {
   readonly tls: Certificate | null;
   /** null: every request has all scopes. Such a server cannot listen, and only has `accept`. */
-  readonly guards: Guards | null;
+  readonly guards: { readonly tokens: Tokens; readonly origins: Origins } | null;
   /** Called with errors that are answered as INTERNAL, and with errors of the server itself. */
   readonly unexpected: (error: Error) => void;
 }
@@ -117,37 +114,24 @@ export class HttpServer {
     if (options.tls !== null) this.handshakes.watch(this.server);
   }
 
-  /** The port that the server listens on. */
   get port(): number {
     return (this.server.address() as AddressInfo).port;
   }
 
   /** @throws StartError PORT_TAKEN or CANNOT_LISTEN */
-  listen(host: string, port: number): Promise<void> {
+  async listen(host: string, port: number): Promise<void> {
     invariant(this.authorizer !== null, () => 'a server without tokens must not listen on a port');
     const { server } = this;
-    return new Promise((resolve, reject) => {
-      const onError = (error: Error): void =>
-        reject(
-          notBound(
-            {
-              where: `for HTTP on ${host}:${port}`,
-              taken:
-                'choose another port with HTTP_PORT or settings.http.port, or turn HTTP off with HTTP_PORT=off',
-              setting: 'settings.http.host and the port',
-            },
-            error,
-          ),
-        );
-      server.once('error', onError);
-      server.listen(unshared({ host, port, backlog: HTTP_BACKLOG }), () => {
-        server.off('error', onError);
-        // From now on an error means that a connection could not be accepted, because too many files are
-        // open. The other connections continue.
-        server.on('error', this.options.unexpected);
-        resolve();
-      });
+    server.listen(unshared({ host, port, backlog: HTTP_BACKLOG }));
+    await once(server, 'listening').catch((thrown: unknown) => {
+      const where = `for HTTP on ${host}:${port}`;
+      const taken =
+        'choose another port with HTTP_PORT or settings.http.port, or turn HTTP off with HTTP_PORT=off';
+      throw notBound({ where, taken, setting: 'settings.http.host and the port' }, toError(thrown));
     });
+    // From now on an error means that a connection could not be accepted, because too many files are open.
+    // The other connections continue.
+    server.on('error', this.options.unexpected);
   }
 
   /** Serves a connection that another server has accepted. */
@@ -169,22 +153,13 @@ export class HttpServer {
     this.handshakes.closeAll();
     this.connections.closeIdle();
     for (const { exchange } of this.requests) exchange.end();
-    if (!this.connections.isIdle) await this.idle(deadline);
+    if (!this.connections.isIdle)
+      await waitAtMost(deadline, new Promise<void>((resolve) => (this.connections.onIdle = resolve)));
     if (again || this.connections.isIdle) this.connections.closeAll();
   }
 
   private get requests(): AdmittedRequest[] {
     return Object.values(this.active).flatMap((kind) => kind.list());
-  }
-
-  private idle(deadline: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, deadline);
-      this.connections.onIdle = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 
   private createServer(listener: (incoming: IncomingMessage, outgoing: ServerResponse) => void): Server {
@@ -266,10 +241,7 @@ export class HttpServer {
     return context;
   }
 
-  private kindOf(
-    { scope, isUrgent }: RouteMatch['route'],
-    incoming: HttpExchange['incoming'],
-  ): ActiveRequests {
+  private kindOf({ scope, isUrgent }: RouteMatch['route'], incoming: Incoming): ActiveRequests {
     const { changes, renewals, reads, openReads, withoutToken } = this.active;
     if (scope === null) return withoutToken;
     if (isUrgent === true) return renewals;
@@ -318,7 +290,6 @@ class ActiveRequests {
     return this.size >= this.max;
   }
 
-  /** The number of requests in progress. */
   get size(): number {
     return this.slots.length - this.free.length;
   }
@@ -400,7 +371,6 @@ export class TlsHandshakes {
 
   constructor(private readonly max: number) {}
 
-  /** Starts counting the server's connections. */
   watch(server: Server): void {
     server.on('connection', (socket) => this.begin(socket));
     server.on('secureConnection', (socket: Socket) => this.open.delete(endsOf(socket)));

@@ -12,7 +12,6 @@ export interface RouteMatch {
   readonly query: Readonly<Record<string, string>>;
 }
 
-/** The routes of one path. */
 class PathRoutes {
   private readonly byMethod = new Map<string, ServedRoute>();
 

@@ -22,7 +22,6 @@ import { InvariantError } from '../shared/errors';
 import { ConfinedKeys } from './access/ConfinedKeys';
 import type { RouteContext } from './contract/Route';
 
-/** The context of the routes for a token with these prefixes. */
 export function confinedContext(context: RouteContext, prefixes: readonly string[]): RouteContext {
   const keys = new ConfinedKeys(prefixes);
   const { node, writtenLogs, bytes, readBytes, unread, keepAlives, metrics, memberUrls } = context;

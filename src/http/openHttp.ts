@@ -83,62 +83,46 @@ export async function openHttp(
   const certificate = tls === null ? null : await Certificate.open(tls, { unusable: unexpected, expires });
   const options = { tls: certificate, guards: { tokens, origins: new Origins(host, origins) }, unexpected };
   const server = new HttpServer(allRoutes(metrics !== undefined), context, options);
-  let endOffer: () => void;
+  let endOffer = (): void => undefined;
   try {
     await tokens.open();
-    endOffer = await takePort(server, settings, portLeft);
+    if (settings.isDefaultPort === true) endOffer = await takeOffered(server, host, settings.port, portLeft);
+    else await takeClaimed(server, host, settings.port);
   } catch (thrown) {
     await server.stop(0);
     throw thrown;
   }
-  const endWarnings = warnOf(node, [() => tokens.problem, () => certificate?.filesProblem ?? null]);
+  let isOpen = true;
+  node.addWarning(() => (isOpen ? tokens.problem : null));
+  node.addWarning(() => (isOpen ? (certificate?.filesProblem ?? null) : null));
   return {
     address: addressOf({ ...settings, port: server.port }),
     token,
     certificate,
     stop: (deadline = STOP_ANSWERS_MS_MAX) => {
-      endWarnings();
+      isOpen = false;
       endOffer();
       return server.stop(deadline);
     },
   };
 }
 
-/** Shows these warnings in the node's `info`, until the returned function is called. */
-function warnOf(node: HttpNode, warnings: readonly (() => string | null)[]): () => void {
-  let isOpen = true;
-  for (const warning of warnings) node.addWarning(() => (isOpen ? warning() : null));
-  return () => {
-    isOpen = false;
-  };
-}
-
 /**
- * Makes the HTTP server listen on its port. If a user chose the port, a process that has it only by default
- * is asked to release it. If this server has the port only by default, it listens for such a request, and
- * then closes. The returned function ends that listening.
+ * Listens on a port that a user chose. A process that has it only by default is asked to release it.
  *
  * @throws StartError PORT_TAKEN or CANNOT_LISTEN
  */
-function takePort(
-  server: HttpServer,
-  { host = '127.0.0.1', port, isDefaultPort = false }: HttpSettings,
-  portLeft: () => void,
-): Promise<() => void> {
-  return isDefaultPort ? takeOffered(server, host, port, portLeft) : takeClaimed(server, host, port);
-}
-
-async function takeClaimed(server: HttpServer, host: string, port: number): Promise<() => void> {
+async function takeClaimed(server: HttpServer, host: string, port: number): Promise<void> {
   try {
     await server.listen(host, port);
-    return () => undefined;
   } catch (thrown) {
     const isTaken = thrown instanceof StartError && thrown.code === 'PORT_TAKEN';
-    if (isTaken && (await claimPort(port))) return takeClaimed(server, host, port);
-    throw thrown;
+    if (!isTaken || !(await claimPort(port))) throw thrown;
+    await takeClaimed(server, host, port);
   }
 }
 
+/** Listens on the default port until another process asks for it. The returned function ends that offer. */
 async function takeOffered(
   server: HttpServer,
   host: string,

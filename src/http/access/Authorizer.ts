@@ -90,8 +90,9 @@ export class Authorizer {
     for (const { exchange, scope, prefixes } of requests) {
       if (scope === null) continue;
       const name = JSON.stringify([scope, prefixes, exchange.incoming.headers.authorization]);
-      if (!refusals.has(name)) refusals.set(name, this.refusalOf(exchange.incoming, scope, prefixes));
-      const refusal = refusals.get(name);
+      const refusal = refusals.getOrInsertComputed(name, () =>
+        this.refusalOf(exchange.incoming, scope, prefixes),
+      );
       if (refusal) exchange.refuse(refusal);
     }
   }

@@ -14,8 +14,9 @@ interface KnownToken {
  * tokens become invalid after TOKENS_GRACE_MS. If it is removed, they do at once.
  */
 export class Tokens {
-  /** Called after the tokens have changed. */
   onChange: () => void = () => undefined;
+  /** Changes whenever the tokens change. Only this class sets it. */
+  edition = 0;
   private known: readonly KnownToken[];
   /** The tokens of the last file that could be trusted, without those that were removed since. */
   private trusted: readonly StoredToken[] = [];
@@ -24,8 +25,7 @@ export class Tokens {
   private isSuspended = false;
   private readonly given: readonly KnownToken[];
   private readonly file: WatchedFiles;
-  private editions = 0;
-  private timer: NodeJS.Timeout | null = null;
+  private timer: NodeJS.Timeout | undefined;
 
   /**
    * @param path the token file, which need not exist yet; null for none
@@ -49,7 +49,7 @@ export class Tokens {
   }
 
   close(): void {
-    if (this.timer !== null) clearInterval(this.timer);
+    clearInterval(this.timer);
   }
 
   /** A warning that the token file cannot be read, with its consequences; otherwise null. */
@@ -62,11 +62,6 @@ export class Tokens {
         ? 'takes no new or changed tokens'
         : `will refuse all tokens of its file after ${TOKENS_GRACE_MS / 1000} s`;
     return `This node ${effect}: ${failure.message}. Remove the cause before a restart. The node then reads the file by itself.`;
-  }
-
-  /** Changes whenever the tokens change. */
-  get edition(): number {
-    return this.editions;
   }
 
   /**
@@ -118,7 +113,7 @@ export class Tokens {
       grant: { scopes, prefixes },
     }));
     this.known = [...hashed, ...this.given];
-    this.editions++;
+    this.edition++;
     this.onChange();
   }
 }

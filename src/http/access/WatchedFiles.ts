@@ -3,16 +3,12 @@ import { toError } from '../../shared/errors';
 
 /** Files that a running node reads again when one of them changes. */
 export class WatchedFiles {
+  /** Why the last poll could not read the files; null if it could. Only this class sets it. */
+  failure: Error | null = null;
   private readVersion: string | null = null;
   private failedVersion: string | null = null;
-  private lastError: Error | null = null;
 
   constructor(private readonly paths: readonly string[]) {}
-
-  /** Why the last poll could not read the files; null if it could. */
-  get failure(): Error | null {
-    return this.lastError;
-  }
 
   /** Reads the files for the first time. `read` gets whether any of them exists. */
   async open<T>(read: (exists: boolean) => T): Promise<T> {
@@ -33,10 +29,10 @@ export class WatchedFiles {
       read(version !== '');
       this.readVersion = version;
       this.failedVersion = null;
-      this.lastError = null;
+      this.failure = null;
     } catch (thrown) {
-      this.lastError = toError(thrown);
-      if (version !== this.failedVersion) report(this.lastError);
+      this.failure = toError(thrown);
+      if (version !== this.failedVersion) report(this.failure);
       this.readVersion = null;
       this.failedVersion = version;
     }

@@ -21,7 +21,6 @@ export function allows(scopes: readonly Scope[], scope: Scope): boolean {
   return scopes.includes(scope) || scopes.includes('admin');
 }
 
-/** The rights of a token. */
 export interface Grant {
   readonly scopes: readonly Scope[];
   /**
@@ -52,7 +51,6 @@ export interface StoredToken extends Grant {
   readonly name?: string | undefined;
 }
 
-/** Bytes of a token's secret. */
 const TOKEN_BYTES = 32;
 
 const fileSchema = z.strictObject({
@@ -78,7 +76,6 @@ export function hashToken(token: string): Buffer {
   return createHash('sha256').update(token).digest();
 }
 
-/** The text of a token file. */
 export function formatTokenFile(tokens: readonly StoredToken[]): string {
   return `${JSON.stringify({ tokens }, null, 2)}\n`;
 }

@@ -8,19 +8,15 @@ const ASCII_END = 0x80;
  * JSON to be sent, in pieces. Its length is known before it is built, so that memory can be reserved first.
  */
 export class JsonText {
+  /** The length of the JSON, in bytes. Only this class sets it. */
+  length = 0;
   private readonly pieces: (string | LogJson)[] = [];
-  private bytes = 0;
-
-  /** The length of the JSON, in bytes. */
-  get length(): number {
-    return this.bytes;
-  }
 
   /** Adds text that is JSON already. */
   add(text: string): this {
     if (text === '') return this;
     this.pieces.push(text);
-    this.bytes += isOneByte(text) ? 1 : Buffer.byteLength(text);
+    this.length += isOneByte(text) ? 1 : Buffer.byteLength(text);
     return this;
   }
 
@@ -28,7 +24,7 @@ export class JsonText {
   addLog(entry: Entry): this {
     const json = new LogJson(entry);
     this.pieces.push(json);
-    this.bytes += json.length;
+    this.length += json.length;
     return this;
   }
 
@@ -38,13 +34,13 @@ export class JsonText {
    */
   toSend(): string | Buffer {
     const [first] = this.pieces;
-    if (typeof first === 'string' && this.pieces.length === 1 && this.bytes <= HTTP_BYTES_OWN) return first;
-    if (this.bytes > LOG_TEXT_LENGTH_MAX) return this.toBytes();
-    return this.writeTo(Buffer.allocUnsafe(this.bytes)).toString();
+    if (typeof first === 'string' && this.pieces.length === 1 && this.length <= HTTP_BYTES_OWN) return first;
+    if (this.length > LOG_TEXT_LENGTH_MAX) return this.toBytes();
+    return this.writeTo(Buffer.allocUnsafe(this.length)).toString();
   }
 
   toBytes(): Buffer {
-    return this.writeTo(Buffer.allocUnsafeSlow(this.bytes));
+    return this.writeTo(Buffer.allocUnsafeSlow(this.length));
   }
 
   private writeTo(target: Buffer): Buffer {

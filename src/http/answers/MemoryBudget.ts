@@ -7,6 +7,7 @@ export type Release = () => void;
 interface Waiting {
   readonly bytes: number;
   readonly resolve: (release: Release) => void;
+  readonly timer: NodeJS.Timeout;
 }
 
 /**
@@ -19,7 +20,6 @@ export class MemoryBudget {
   private readonly waiting = new Set<Waiting>();
   private extraBudget: MemoryBudget | null = null;
 
-  /** @param max the size of the budget, bytes */
   constructor(private readonly max = HTTP_BYTES_MAX) {}
 
   /**
@@ -50,24 +50,13 @@ export class MemoryBudget {
     const release = this.tryTake(bytes);
     if (release !== null) return Promise.resolve(release);
     return new Promise((resolve, reject) => {
-      const waiting: Waiting = {
-        bytes,
-        resolve: (taken) => {
-          clearTimeout(timer);
-          resolve(taken);
-        },
-      };
       const timer = setTimeout(() => {
         this.waiting.delete(waiting);
-        reject(
-          new RequestError('BUSY', {
-            cause: 'other requests are using all of this node’s memory budget for HTTP',
-            outcome: 'nothing was done',
-            advice: 'try again',
-          }),
-        );
+        const cause = 'other requests are using all of this node’s memory budget for HTTP';
+        reject(new RequestError('BUSY', { cause, outcome: 'nothing was done', advice: 'try again' }));
         this.serveWaiting();
       }, HTTP_MEMORY_WAIT_MS_MAX);
+      const waiting = { bytes, resolve, timer };
       this.waiting.add(waiting);
     });
   }
@@ -110,6 +99,7 @@ export class MemoryBudget {
     for (const waiting of this.waiting) {
       if (!this.fits(waiting.bytes)) return;
       this.waiting.delete(waiting);
+      clearTimeout(waiting.timer);
       waiting.resolve(this.hold(waiting.bytes));
     }
   }

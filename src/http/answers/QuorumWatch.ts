@@ -1,4 +1,4 @@
-import type { ServedNode, StoredLogs } from '../../api';
+import type { ServedNode, StoredLogs, NodeInfo } from '../../api';
 
 /**
  * Streams with fast keep-alives are ended when no quorum has confirmed the node's log for this many ticks of
@@ -45,11 +45,7 @@ export class QuorumWatch {
   }
 
   private async findCause(): Promise<void> {
-    const info = await this.node
-      .getDb()
-      .getState()
-      .getInfo()
-      .catch(() => null);
+    const info = await infoOrNull(this.node);
     this.knowsCause = this.unconfirmedTicks > 0 && (info?.problem !== null || info.leader === null);
   }
 }
@@ -63,4 +59,10 @@ export function isConfirmed(logs: Pick<StoredLogs, 'get'>): Promise<boolean> {
     () => true,
     () => false,
   );
+}
+
+/** The node's `info`; null if the call fails, as when the node has stopped. */
+export function infoOrNull(node: Pick<ServedNode, 'getDb'>): Promise<NodeInfo | null> {
+  const state = node.getDb().getState();
+  return state.getInfo().catch(() => null);
 }

@@ -3,13 +3,11 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { entryHashHex, isErased, type Entry } from '../../entry/Entry';
 import type { HttpAnswer } from './problemAnswer';
 import type { JsonText } from './JsonText';
-/** The media type of JSON. */
 export const JSON_TYPE = 'application/json';
 
 /** The media type of lines of JSON, one for each log. */
 export const NDJSON_TYPE = 'application/x-ndjson';
 
-/** The media type of server-sent events. */
 export const SSE_TYPE = 'text/event-stream';
 
 /** The header that forbids caching, for responses that may differ the next time. */
@@ -21,17 +19,20 @@ export const NOT_STORED = { 'cache-control': 'no-store' } as const;
  */
 export const STREAMED = { ...NOT_STORED, 'x-accel-buffering': 'no' } as const;
 
+export const FRESH_JSON = { 'content-type': JSON_TYPE, ...NOT_STORED } as const;
+
 /** An answer of JSON that may differ the next time. `headers`: additional ones. */
 export function jsonAnswer(
   status: number,
   content: unknown,
   headers: Readonly<Record<string, string>> = {},
 ): HttpAnswer {
-  return {
-    status,
-    headers: Object.assign({ 'content-type': JSON_TYPE }, NOT_STORED, headers),
-    body: JSON.stringify(content),
-  };
+  return { status, headers: Object.assign({}, FRESH_JSON, headers), body: JSON.stringify(content) };
+}
+
+/** As {@link jsonAnswer}, with the status 200, for JSON that has logs. */
+export function found(body: JsonText): HttpAnswer {
+  return { status: 200, headers: FRESH_JSON, body };
 }
 
 /** The ETag of an answer that a log's hash identifies. */
@@ -54,11 +55,7 @@ export function revalidated(
 ): HttpAnswer {
   const erased = logs.filter(isErased).length;
   const etag = etagOf(entryHashHex(last) + (erased === 0 ? '' : `-erased-${erased}`));
-  const tags = {
-    etag,
-    'cache-control': 'private, no-cache',
-    vary: 'Authorization, Origin',
-  };
+  const tags = { etag, 'cache-control': 'private, no-cache', vary: 'Authorization, Origin' };
   if (hasTag(headers['if-none-match'], etag)) return { status: 304, headers: tags, body: '' };
   return { status: 200, headers: { ...tags, 'content-type': JSON_TYPE }, body: body() };
 }

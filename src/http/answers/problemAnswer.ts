@@ -164,7 +164,6 @@ export class StatusError extends RequestError {
   }
 }
 
-/** The answer to a request that failed with this error. */
 export function problemAnswer(thrown: unknown): HttpAnswer {
   const problem = problemOf(thrown);
   return {

@@ -30,7 +30,6 @@ export interface RouteContext {
   readonly memberUrls: readonly (string | null)[];
 }
 
-/** One kind of answer of a route. */
 export interface DocumentedAnswer {
   readonly description: string;
   /** The description of each header. */
@@ -56,7 +55,7 @@ export interface Route {
   readonly scope: Scope | null;
   readonly summary: string;
   readonly pathSchema?: z.ZodObject;
-  readonly querySchema: z.ZodObject;
+  readonly querySchema?: z.ZodObject;
   /** The description of each header. */
   readonly headers?: Readonly<Record<string, string>>;
   /** The schema for each media type. */

@@ -25,17 +25,13 @@ export const backupHeadSchema = z
 export type BackupHeadJson = z.infer<typeof backupHeadSchema>;
 
 export function backupHeadJson(range: CommittedRange, clusterId: string): BackupHeadJson {
-  const { floor, last, identity, hasPairs, hasTransactions, hasErasures, isErasing } = range;
+  const { floor, last, ...rest } = range;
   return {
     entries: last.index - floor.index,
     logs: last.logNumber - floor.logNumber,
     clusterId,
     headHash: entryHashHex(last),
     floor: encodePoint(floor).toString('hex'),
-    identity,
-    ...(hasPairs && { hasPairs }),
-    ...(hasTransactions && { hasTransactions }),
-    ...(hasErasures && { hasErasures }),
-    ...(isErasing && { isErasing }),
+    ...rest,
   };
 }

@@ -115,6 +115,7 @@ export function openApi(routes: readonly Route[], version: string, isMinimal = f
 function operation(route: Route, isMinimal: boolean): Json {
   const { operationId, scope, summary, body, answers } = route;
   const shared = scope === null ? {} : SINCE_HEADER;
+  const content = body && mapValues(body, (schema) => ({ schema: referenceTo(schema) }));
   const problem = {
     description: 'An error',
     headers: PROBLEM_HEADERS,
@@ -125,21 +126,9 @@ function operation(route: Route, isMinimal: boolean): Json {
     summary: scope === null ? summary : `${summary} Scope: ${scope}.`,
     security: scope === null ? [] : [{ token: [] }],
     parameters: parameters(route),
-    ...(body === undefined
-      ? {}
-      : {
-          requestBody: {
-            required: true,
-            content: mapValues(body, (schema) => ({ schema: referenceTo(schema) })),
-          },
-        }),
+    ...(content && { requestBody: { required: true, content } }),
     responses: {
-      ...Object.fromEntries(
-        Object.entries(answers).map(([status, answer]) => [
-          status,
-          response(isMinimal ? minimalOf(answer) : answer, shared),
-        ]),
-      ),
+      ...mapValues(answers, (answer) => response(isMinimal ? minimalOf(answer) : answer, shared)),
       default: response(problem, shared),
     },
   };
@@ -166,14 +155,8 @@ function parameters({ pathSchema, querySchema, headers = {} }: Route): Json[] {
 function parametersIn(location: 'path' | 'query', schema: z.ZodObject | undefined): Json[] {
   if (schema === undefined) return [];
   return Object.entries(schema.shape).map(([name, field]) => {
-    const { description, ...fieldSchema } = jsonSchema(field as z.ZodType);
-    return {
-      name,
-      in: location,
-      required: location === 'path',
-      ...(description === undefined ? {} : { description }),
-      schema: fieldSchema,
-    };
+    const { description, ...fieldSchema } = embedded(z.toJSONSchema(field as z.ZodType, AS_INPUT));
+    return { name, in: location, required: location === 'path', description, schema: fieldSchema };
   });
 }
 
@@ -218,10 +201,6 @@ function namedSchemas(): Json {
   const registry = z.registry<{ id: string }>();
   for (const [id, schema] of Object.entries(NAMED)) registry.add(schema, { id });
   return mapValues(z.toJSONSchema(registry, { ...AS_INPUT, uri: pathOf }).schemas, embedded);
-}
-
-function jsonSchema(schema: z.ZodType): Json {
-  return embedded(z.toJSONSchema(schema, AS_INPUT));
 }
 
 /** Removes `$schema` and `$id` from a schema, because the whole document has one dialect and one address. */

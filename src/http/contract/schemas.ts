@@ -470,7 +470,14 @@ export function numberIn(min: number, max: number): z.ZodType<number, string> {
     .meta({ type: 'integer', minimum: min, ...(max === Number.MAX_SAFE_INTEGER ? {} : { maximum: max }) });
 }
 
-export const entryPathSchema = z.strictObject({ index: numberIn(1, Number.MAX_SAFE_INTEGER) });
+const indexText = numberIn(1, Number.MAX_SAFE_INTEGER);
+
+const limitOf = (items: string) =>
+  numberIn(1, PAGE_LOGS_MAX)
+    .optional()
+    .describe(`the maximum number of ${items}; ${PAGE_LOGS_DEFAULT} by default`);
+
+export const entryPathSchema = z.strictObject({ index: indexText });
 
 export const keyPathSchema = z.strictObject({
   key: z.string().describe('percent-encoded UTF-8; write a / as %2F'),
@@ -502,30 +509,20 @@ export const pairQuerySchema = z.strictObject(
       .describe('only the pair of this key; use it alone'),
     keyPrefix: z.string().optional().describe('only the pairs whose keys begin with this text'),
     after: z.string().optional().describe('only the pairs whose keys come after this one'),
-    limit: numberIn(1, PAGE_LOGS_MAX)
-      .optional()
-      .describe(`the maximum number of pairs; ${PAGE_LOGS_DEFAULT} by default`),
+    limit: limitOf('pairs'),
   },
   ADVISES_KEY_PREFIX,
 );
 
 export const historyQuerySchema = z.strictObject({
-  limit: numberIn(1, PAGE_LOGS_MAX)
-    .optional()
-    .describe(`the maximum number of logs; ${PAGE_LOGS_DEFAULT} by default`),
-  before: numberIn(1, Number.MAX_SAFE_INTEGER)
-    .optional()
-    .describe('only logs before the one with this index'),
+  limit: limitOf('logs'),
+  before: indexText.optional().describe('only logs before the one with this index'),
 });
 
 export const readQuerySchema = z.strictObject(
   {
-    from: numberIn(1, Number.MAX_SAFE_INTEGER)
-      .optional()
-      .describe('index of the first log; 1 by default. It need not exist yet'),
-    limit: numberIn(1, PAGE_LOGS_MAX)
-      .optional()
-      .describe(`the maximum number of logs; ${PAGE_LOGS_DEFAULT} by default`),
+    from: indexText.optional().describe('index of the first log; 1 by default. It need not exist yet'),
+    limit: limitOf('logs'),
     key: z.string().optional().describe('only the logs of this key; they are looked up in an index'),
     keyPrefix: z
       .string()

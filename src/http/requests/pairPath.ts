@@ -1,5 +1,5 @@
 import type { HttpExchange } from '../answers/HttpExchange';
-import { noQuerySchema, pairPathSchema } from '../contract/schemas';
+import { pairPathSchema } from '../contract/schemas';
 import { requireEncoded } from './keyOptions';
 import { checked } from './requestBody';
 
@@ -8,7 +8,6 @@ export const ONE_PAIR = {
   path: '/v1/kv/{key}',
   takesSlashes: true,
   pathSchema: pairPathSchema,
-  querySchema: noQuerySchema,
 };
 
 /** The key in the path `/v1/kv/{key}`. @throws RequestError BAD_ARGUMENT */

@@ -42,7 +42,6 @@ export async function checkSeen(node: ServedNode, index: number): Promise<void> 
   );
 }
 
-/** The refusal of a node that does not know its cluster's identity. */
 export function notJoined(): RequestError {
   return new RequestError(
     'NO_LEADER',

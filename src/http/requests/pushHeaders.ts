@@ -291,7 +291,6 @@ export function preferencesOf(headers: IncomingHttpHeaders, canOrder: boolean): 
   };
 }
 
-/** The header that lists the applied preferences, if there are any. */
 export function appliedHeader(preferences: Preferences): Readonly<Record<string, string>> {
   const { minimal, ordered, skipsConflicts, answers } = preferences;
   const applied = [...(ordered ? ['ordered'] : []), ...(minimal ? ['return=minimal'] : [])];

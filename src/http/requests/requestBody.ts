@@ -1,4 +1,3 @@
-/** Checks, reads and parses the body of a request. */
 import { isUtf8 } from 'node:buffer';
 import type { z } from 'zod';
 import { TRANSACTION_CONDITIONS_MAX, TRANSACTION_LOGS_MAX } from '../../shared/limits';
@@ -20,7 +19,6 @@ export function mediaType(header: string | undefined): string {
 /** The media types under which clients send NDJSON. */
 const NDJSON_TYPES = [NDJSON_TYPE, 'application/ndjson', 'application/jsonl'];
 
-/** Whether the body of a request is NDJSON. */
 export function hasLines({ headers }: Incoming): boolean {
   return NDJSON_TYPES.includes(mediaType(headers['content-type']));
 }

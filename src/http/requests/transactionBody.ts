@@ -17,7 +17,6 @@ export function transactionIn(content: unknown): Transaction {
   return transactionOf(checked(content, bodySchema));
 }
 
-/** The transaction in checked fields. */
 export function transactionOf(fields: z.output<typeof commandTransactionSchema>): Transaction {
   const { logs = [], conditions = [], identity } = fields;
   return {

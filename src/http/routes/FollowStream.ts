@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { KeyOptions, StoredPages } from '../../api';
 import { RecentValues } from '../../collections/RecentValues';
 import { entryTransaction, type Entry } from '../../entry/Entry';
@@ -13,6 +14,7 @@ import { refuseReader, type KeepAlive } from '../answers/KeepAlives';
 import { problemOf, type Problem } from '../answers/problemAnswer';
 import type { RouteContext } from '../contract/Route';
 import { checkSeen } from '../requests/position';
+import { infoOrNull } from '../answers/QuorumWatch';
 
 /**
  * The headers of the answer to a resuming reader wait until a leader confirms that the reader's last log
@@ -40,7 +42,6 @@ interface PageText {
   bytes: Buffer | null;
 }
 
-/** The text format of a stream of logs. */
 export interface StreamFormat {
   readonly contentType: string;
   /** The keep-alive text. It is sent first, and again while there are no new logs. */
@@ -115,7 +116,7 @@ export class FollowStream {
   private pages: StoredPages | null = null;
   /**
    * Index of the next log to read. While the stream waits for new logs, it is only as new as the last
-   * {@link updateNext}.
+   * `reportSkipped` of its pages.
    */
   private next = 1;
   /** The index from which the reader would continue. It is lower than `next` after skipped logs. */
@@ -222,10 +223,6 @@ export class FollowStream {
     if (this.readersNext <= floor) this.sendPosition();
   };
 
-  private updateNext(): void {
-    this.pages?.reportSkipped?.();
-  }
-
   /**
    * Sends a position that the reader needs only to continue. NDJSON of all keys skips just the logs under
    * `_mokka/`, and gets none, so that its lines are logs wherever they can be.
@@ -279,16 +276,14 @@ export class FollowStream {
       return false;
     }
     if (this.exchange.gone) release();
-    else this.writePage((text.bytes ??= text.json.toBytes()), release);
+    else {
+      this.unwritten.add(release);
+      this.write((text.bytes ??= text.json.toBytes()), () => {
+        this.unwritten.delete(release);
+        release();
+      });
+    }
     return true;
-  }
-
-  private writePage(bytes: Buffer, release: Release): void {
-    this.unwritten.add(release);
-    this.write(bytes, () => {
-      this.unwritten.delete(release);
-      release();
-    });
   }
 
   private write(text: string | Buffer, written?: () => void): void {
@@ -302,23 +297,11 @@ export class FollowStream {
   /** Waits until the reader has taken all that was sent, and until there is memory for the next log. */
   private async waitUntilWritable(): Promise<void> {
     const { outgoing, signal } = this.exchange;
-    if (outgoing.writableNeedDrain && !signal.aborted) await this.drained();
+    // The wait fails when the signal is aborted, or the connection breaks, which aborts it too.
+    if (outgoing.writableNeedDrain) await once(outgoing, 'drain', { signal }).catch(() => undefined);
     if (this.wanted === 0) return;
     this.release = await this.context.readBytes.takeWhile(this.wanted, () => !signal.aborted);
     this.wanted = 0;
-  }
-
-  private drained(): Promise<void> {
-    const { outgoing, signal } = this.exchange;
-    return new Promise((resolve) => {
-      const end = (): void => {
-        outgoing.off('drain', end);
-        signal.removeEventListener('abort', end);
-        resolve();
-      };
-      outgoing.on('drain', end);
-      signal.addEventListener('abort', end);
-    });
   }
 
   /**
@@ -349,7 +332,7 @@ export class FollowStream {
    */
   private readonly keepAliveDue = (isServing: boolean): void => {
     if (!this.takesComments) return;
-    this.updateNext();
+    this.pages?.reportSkipped?.();
     const isQuiet = this.next === this.keptAliveAt;
     this.keptAliveAt = this.next;
     if (isQuiet && !isServing) refuseReader(this.exchange);
@@ -366,12 +349,8 @@ export class FollowStream {
     const isQuiet = (): boolean =>
       this.takesComments && performance.now() - this.wroteAt >= FOLLOW_COMMENT_MS / 2;
     if (!isQuiet()) return;
-    const info = await this.context.node
-      .getDb()
-      .getState()
-      .getInfo()
-      .catch(() => null);
-    this.updateNext();
+    const info = await infoOrNull(this.context.node);
+    this.pages?.reportSkipped?.();
     if (!isQuiet()) return;
     this.checksWithoutLeader = info?.leader === null ? this.checksWithoutLeader + 1 : 0;
     if (this.checksWithoutLeader >= FOLLOW_CHECKS_WITHOUT_LEADER_MAX) this.exchange.end();

@@ -8,7 +8,7 @@ import { backupRoutes } from './backupRoutes';
 import { eraseRoute } from './eraseRoute';
 import { liveRoute, readyRoute } from './probeRoutes';
 import { pageFileRoute, pageRoute } from './pageRoutes';
-import { keyHistoryRoute, keyRoute, withKeyInQuery } from './keyRoutes';
+import { keyRoutes } from './keyRoutes';
 import { memberRoutes } from './memberRoutes';
 import { pairReadRoutes } from './pairReadRoutes';
 import { pairWriteRoutes } from './pairWriteRoutes';
@@ -19,7 +19,6 @@ import { reachedRoute, workRoute } from './workRoutes';
 import { appendRoute, transactionRoute, trimRoute } from './writeRoutes';
 import { consumerRoutes } from './consumerRoutes';
 
-/** All routes, including that of the OpenAPI document. */
 export function allRoutes(hasMetrics: boolean): readonly Route[] {
   const documentRoute: Route = {
     method: 'get',
@@ -41,9 +40,7 @@ export function allRoutes(hasMetrics: boolean): readonly Route[] {
     transactionRoute,
     logRoute,
     entryRoute,
-    keyRoute,
-    keyHistoryRoute,
-    ...[keyRoute, keyHistoryRoute].map(withKeyInQuery),
+    ...keyRoutes,
     ...pairReadRoutes,
     ...pairWriteRoutes,
     renewRoute(),

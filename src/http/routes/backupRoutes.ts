@@ -42,55 +42,48 @@ export const entriesQuerySchema = z.strictObject({
 
 export function backupRoutes(): readonly Route[] {
   const memory = new MemoryBudget(BACKUP_MEMORY_BYTES_MAX);
-  return [headRoute(memory), entriesRoute(memory)];
-}
-
-/** `GET /v1/backup/head`. */
-function headRoute(memory: MemoryBudget): Route {
-  return {
-    method: 'get',
-    path: '/v1/backup/head',
-    operationId: 'getBackupHead',
-    scope: 'read',
-    summary: 'For mokka-cluster backup: the range of the committed log, confirmed by the leader.',
-    querySchema: headQuerySchema,
-    answers: { 200: { description: 'The head of a backup', content: { [JSON_TYPE]: backupHeadSchema } } },
-    serve: async (exchange, { node }) => {
-      const source = node.backedUpLog();
-      const withReceipts = checked(exchange.query, headQuerySchema).receipts !== undefined;
-      if (withReceipts) exchange.holdUntilClosed(await memory.take(BACKUP_RESPONSE_BYTES_MAX));
-      const range = await source.log.head(true);
-      if (range?.identity == null) throw notJoined();
-      const head = await headOf(source, range, withReceipts);
-      exchange.throwIfRefused();
-      exchange.answer(jsonAnswer(200, head));
+  return [
+    {
+      method: 'get',
+      path: '/v1/backup/head',
+      operationId: 'getBackupHead',
+      scope: 'read',
+      summary: 'For mokka-cluster backup: the range of the committed log, confirmed by the leader.',
+      querySchema: headQuerySchema,
+      answers: { 200: { description: 'The head of a backup', content: { [JSON_TYPE]: backupHeadSchema } } },
+      serve: async (exchange, { node }) => {
+        const source = node.backedUpLog();
+        const withReceipts = checked(exchange.query, headQuerySchema).receipts !== undefined;
+        if (withReceipts) exchange.holdUntilClosed(await memory.take(BACKUP_RESPONSE_BYTES_MAX));
+        const range = await source.log.head(true);
+        if (range?.identity == null) throw notJoined();
+        const head = await headOf(source, range, withReceipts);
+        exchange.throwIfRefused();
+        exchange.answer(jsonAnswer(200, head));
+      },
     },
-  };
-}
-
-/** `GET /v1/backup/entries`. */
-function entriesRoute(memory: MemoryBudget): Route {
-  return {
-    method: 'get',
-    path: '/v1/backup/entries',
-    operationId: 'getBackupEntries',
-    scope: 'read',
-    summary: 'For mokka-cluster backup: the first entries of a range, as they are stored, and unchecked.',
-    querySchema: entriesQuerySchema,
-    answers: { 200: { description: 'At least one entry, in binary', content: { [ENTRIES_TYPE]: null } } },
-    serve: async (exchange, { node }) => {
-      const { log } = node.backedUpLog();
-      const query = checked(exchange.query, entriesQuerySchema);
-      if (query.from > query.to) throw badArgument('from must not be above to');
-      await checkIdentity(node, query.identity);
-      await waitForEntry(log, query.to);
-      exchange.holdUntilClosed(await memory.take(BACKUP_EXTENT_BYTES + ENTRY_BYTES_MAX));
-      if (exchange.gone) return;
-      const bytes = await readEntries(log, query.from, query.to - query.from + 1);
-      exchange.throwIfRefused();
-      exchange.answer(entriesAnswer(bytes));
+    {
+      method: 'get',
+      path: '/v1/backup/entries',
+      operationId: 'getBackupEntries',
+      scope: 'read',
+      summary: 'For mokka-cluster backup: the first entries of a range, as they are stored, and unchecked.',
+      querySchema: entriesQuerySchema,
+      answers: { 200: { description: 'At least one entry, in binary', content: { [ENTRIES_TYPE]: null } } },
+      serve: async (exchange, { node }) => {
+        const { log } = node.backedUpLog();
+        const query = checked(exchange.query, entriesQuerySchema);
+        if (query.from > query.to) throw badArgument('from must not be above to');
+        await checkIdentity(node, query.identity);
+        await waitForEntry(log, query.to);
+        exchange.holdUntilClosed(await memory.take(BACKUP_EXTENT_BYTES + ENTRY_BYTES_MAX));
+        if (exchange.gone) return;
+        const bytes = await readEntries(log, query.from, query.to - query.from + 1);
+        exchange.throwIfRefused();
+        exchange.answer(entriesAnswer(bytes));
+      },
     },
-  };
+  ];
 }
 
 export function entriesAnswer(bytes: Buffer): HttpAnswer {

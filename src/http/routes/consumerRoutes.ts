@@ -1,4 +1,3 @@
-/** The routes that show and change consumers. */
 import type { z } from 'zod';
 import { WORK_PARTS_MAX } from '../../limits/work';
 import type { ChangeAction, ChangeRequests } from '../../shared/consumers/changes';
@@ -50,7 +49,6 @@ function changeRoute(action: ChangeAction, summary: string): Route {
     operationId: `${action}Consumer`,
     scope: 'append',
     summary: `${summary} It needs the scope read too.`,
-    querySchema: noQuerySchema,
     body: { [JSON_TYPE]: changeSchemas[action] },
     answers: {
       200: { description: 'The change is stored', content: { [JSON_TYPE]: changedSchemas[action] } },

@@ -6,7 +6,6 @@ import { checkIdentity } from '../requests/position';
 import { pushNameOf } from '../requests/pushHeaders';
 import { checked, parseBody, readBody, requireJson } from '../requests/requestBody';
 
-/** `POST /v1/erase`. */
 export const eraseRoute: Route = {
   method: 'post',
   path: '/v1/erase',
@@ -14,7 +13,6 @@ export const eraseRoute: Route = {
   scope: 'admin',
   summary:
     'Permanently erases the values of the logs of a key or a prefix, on every node. It waits up to 5 s for the members. To wait longer, repeat the request with the same `to`.',
-  querySchema: noQuerySchema,
   headers: {
     'Mokka-If-Identity':
       'the identity (see /v1/info) of the cluster that `to` is of; any other answers POSITION_FOREIGN',

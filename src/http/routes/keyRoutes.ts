@@ -2,7 +2,7 @@ import type { LatestLog } from '../../api';
 import { PAGE_LOGS_DEFAULT } from '../../shared/limits';
 import { RequestError } from '../../shared/requestErrors';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { NOT_STORED, JSON_TYPE } from '../answers/jsonAnswer';
+import { JSON_TYPE, found } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import { problemAnswer, type HttpAnswer } from '../answers/problemAnswer';
 import type { Route } from '../contract/Route';
@@ -12,22 +12,19 @@ import {
   historySchema,
   keyPathSchema,
   keyQuerySchema,
-  noQuerySchema,
 } from '../contract/schemas';
-import { AS_OF_HEADER, asOf } from './asOfHeader';
 import { logsJson } from './readRoutes';
 import { checked } from '../requests/requestBody';
 import { keyOptionsIn } from '../requests/keyOptions';
+import { AS_OF_HEADER, asOf } from './answerHeaders';
 
-/** `GET /v1/keys/super`. */
-export const keyRoute: Route = {
+const keyRoute: Route = {
   method: 'get',
   path: '/v1/keys/{key}',
   operationId: 'getLatest',
   scope: 'read',
   summary: 'The last log of a key, confirmed by a quorum.',
   pathSchema: keyPathSchema,
-  querySchema: noQuerySchema,
   answers: { 200: { description: 'The log', headers: AS_OF_HEADER, content: { [JSON_TYPE]: entrySchema } } },
   serve: (exchange, { node, readBytes }) => {
     const { key } = keyIn(exchange);
@@ -43,8 +40,7 @@ function latestAnswer(latest: LatestLog['found']): HttpAnswer {
   return latest instanceof RequestError ? problemAnswer(latest) : found(new JsonText().addLog(latest));
 }
 
-/** `GET /v1/keys/super/log`. */
-export const keyHistoryRoute: Route = {
+const keyHistoryRoute: Route = {
   method: 'get',
   path: '/v1/keys/{key}/log',
   operationId: 'getHistory',
@@ -65,23 +61,22 @@ export const keyHistoryRoute: Route = {
   },
 };
 
-/** A response with the status 200 and this JSON, which must not be cached. */
-export function found(body: JsonText): HttpAnswer {
-  return { status: 200, headers: { ...NOT_STORED, 'content-type': JSON_TYPE }, body };
-}
+const BY_PATH = [keyRoute, keyHistoryRoute];
+
+export const keyRoutes: readonly Route[] = [...BY_PATH, ...BY_PATH.map(withKeyInQuery)];
 
 /**
  * The same route with the key in the query. `fetch` and proxies would take the keys `.` and `..` in a path
  * for steps between folders.
  */
-export function withKeyInQuery(byPath: Route): Route {
+function withKeyInQuery(byPath: Route): Route {
   const { pathSchema: _, ...route } = byPath;
   return {
     ...route,
     path: route.path.replace('keys/{key}', 'key'),
     operationId: `${route.operationId}ByQuery`,
     summary: `As ${route.path}, also for the keys . and .., which no path can have.`,
-    querySchema: route.querySchema.extend(keyQuerySchema.shape),
+    querySchema: route.querySchema?.extend(keyQuerySchema.shape) ?? keyQuerySchema,
   };
 }
 

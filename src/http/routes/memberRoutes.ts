@@ -12,68 +12,60 @@ const CHANGED = {
   },
 };
 
-/** `GET /v1/members`. */
-const showRoute: Route = {
-  method: 'get',
-  path: '/v1/members',
-  operationId: 'getMembers',
-  scope: 'admin',
-  summary: 'The members of the cluster, and what the change in progress waits for.',
-  querySchema: noQuerySchema,
-  answers: { 200: { description: 'The members', content: { [JSON_TYPE]: membersSchema } } },
-  serve: async (exchange, { node }) => exchange.answer(jsonAnswer(200, await node.memberApi.getMembers())),
-};
-
-/** `POST /v1/members`. */
-const addRoute: Route = {
-  method: 'post',
-  path: '/v1/members',
-  operationId: 'addMember',
-  scope: 'admin',
-  summary: 'Adds a member. It is safe to repeat the request.',
-  querySchema: noQuerySchema,
-  body: { [JSON_TYPE]: newMemberSchema },
-  answers: CHANGED,
-  serve: async (exchange, context) =>
-    change(exchange, context, { type: 'add', address: await newAddress(exchange, context) }),
-};
-
-/** `PUT /v1/members/3`. */
-const replaceRoute: Route = {
-  method: 'put',
-  path: '/v1/members/{node}',
-  operationId: 'replaceMember',
-  scope: 'admin',
-  summary:
-    'Replaces a member with a new one, which gets its own number. For a new key at the same address, stop the node first. It is safe to repeat the request.',
-  pathSchema: memberPathSchema,
-  querySchema: noQuerySchema,
-  body: { [JSON_TYPE]: newMemberSchema },
-  answers: CHANGED,
-  serve: async (exchange, context) => {
-    const { node } = checked(exchange.path, memberPathSchema);
-    await change(exchange, context, { type: 'replace', node, address: await newAddress(exchange, context) });
+export const memberRoutes: readonly Route[] = [
+  {
+    method: 'get',
+    path: '/v1/members',
+    operationId: 'getMembers',
+    scope: 'admin',
+    summary: 'The members of the cluster, and what the change in progress waits for.',
+    answers: { 200: { description: 'The members', content: { [JSON_TYPE]: membersSchema } } },
+    serve: async (exchange, { node }) => exchange.answer(jsonAnswer(200, await node.memberApi.getMembers())),
   },
-};
-
-/** `DELETE /v1/members/3`. */
-const removeRoute: Route = {
-  method: 'delete',
-  path: '/v1/members/{node}',
-  operationId: 'removeMember',
-  scope: 'admin',
-  summary: 'Removes a member permanently. It is safe to repeat the request.',
-  pathSchema: memberPathSchema,
-  querySchema: noQuerySchema,
-  answers: CHANGED,
-  serve: (exchange, context) => {
-    const { node } = checked(exchange.path, memberPathSchema);
-    return change(exchange, context, { type: 'remove', node });
+  {
+    method: 'post',
+    path: '/v1/members',
+    operationId: 'addMember',
+    scope: 'admin',
+    summary: 'Adds a member. It is safe to repeat the request.',
+    body: { [JSON_TYPE]: newMemberSchema },
+    answers: CHANGED,
+    serve: async (exchange, context) =>
+      change(exchange, context, { type: 'add', address: await newAddress(exchange, context) }),
   },
-};
-
-/** Shows and changes the members of the cluster. */
-export const memberRoutes: readonly Route[] = [showRoute, addRoute, replaceRoute, removeRoute];
+  {
+    method: 'put',
+    path: '/v1/members/{node}',
+    operationId: 'replaceMember',
+    scope: 'admin',
+    summary:
+      'Replaces a member with a new one, which gets its own number. For a new key at the same address, stop the node first. It is safe to repeat the request.',
+    pathSchema: memberPathSchema,
+    body: { [JSON_TYPE]: newMemberSchema },
+    answers: CHANGED,
+    serve: async (exchange, context) => {
+      const { node } = checked(exchange.path, memberPathSchema);
+      await change(exchange, context, {
+        type: 'replace',
+        node,
+        address: await newAddress(exchange, context),
+      });
+    },
+  },
+  {
+    method: 'delete',
+    path: '/v1/members/{node}',
+    operationId: 'removeMember',
+    scope: 'admin',
+    summary: 'Removes a member permanently. It is safe to repeat the request.',
+    pathSchema: memberPathSchema,
+    answers: CHANGED,
+    serve: (exchange, context) => {
+      const { node } = checked(exchange.path, memberPathSchema);
+      return change(exchange, context, { type: 'remove', node });
+    },
+  },
+];
 
 async function change(exchange: HttpExchange, { node }: RouteContext, wanted: MemberChange): Promise<void> {
   checked(exchange.query, noQuerySchema);

@@ -7,7 +7,6 @@ import { lacksDescriptors } from '../../system/systemErrors';
 import { NOT_STORED } from '../answers/jsonAnswer';
 import type { HttpExchange } from '../answers/HttpExchange';
 import type { Route } from '../contract/Route';
-import { noQuerySchema } from '../contract/schemas';
 
 /** The folder with the page's files. null in a bundle that is an ES module, which has no `__dirname`. */
 const PAGE = typeof __dirname === 'string' ? join(__dirname, '..', 'page') : null;
@@ -45,7 +44,6 @@ const HEADERS = {
   'x-content-type-options': 'nosniff',
 };
 
-/** `GET /`. */
 export const pageRoute: Route = {
   method: 'get',
   path: '/',
@@ -53,12 +51,10 @@ export const pageRoute: Route = {
   scope: null,
   summary:
     'A web page that shows the leader, the members, the last logs and the logs of a key. It asks for a token.',
-  querySchema: noQuerySchema,
   answers: { 200: { description: 'The page', content: { 'text/html': null } } },
   serve: (exchange) => serveFile(exchange, 'index.html'),
 };
 
-/** `GET /page/page.js` and the others. */
 export const pageFileRoute: Route = {
   method: 'get',
   path: '/page/{file}',
@@ -66,7 +62,6 @@ export const pageFileRoute: Route = {
   scope: null,
   summary: 'The scripts, styles and other files of the web page.',
   pathSchema: z.strictObject({ file: z.string() }),
-  querySchema: noQuerySchema,
   answers: {
     200: {
       description: 'A file',

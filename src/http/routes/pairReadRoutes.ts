@@ -4,12 +4,11 @@ import { PAGE_LOGS_DEFAULT, TRANSACTION_CONDITIONS_MAX, PAGE_LOGS_MAX } from '..
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { HTTP_WRITE_BYTES_MAX } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { jsonAnswer, JSON_TYPE, NDJSON_TYPE, NOT_STORED } from '../answers/jsonAnswer';
+import { jsonAnswer, JSON_TYPE, NDJSON_TYPE, FRESH_JSON } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import { problemAnswer, type HttpAnswer } from '../answers/problemAnswer';
 import type { Route, RouteContext } from '../contract/Route';
 import {
-  noQuerySchema,
   pairKeysSchema,
   pairPageSchema,
   pairQuerySchema,
@@ -22,11 +21,7 @@ import { keyOptionsIn, requireEncoded } from '../requests/keyOptions';
 import { ONE_PAIR, pairKeyIn } from '../requests/pairPath';
 import { checked, hasLines, isTransaction, parseJson, readBody, requireJson } from '../requests/requestBody';
 import { conditionsIn } from '../requests/transactionBody';
-import { AS_OF_HEADER, asOf } from './asOfHeader';
-import { keepOpenHeader } from './keepOpenHeader';
-import { roleHeader } from './roleHeader';
-
-const FOUND = { ...NOT_STORED, 'content-type': JSON_TYPE };
+import { AS_OF_HEADER, asOf, keepOpenHeader, roleHeader } from './answerHeaders';
 
 const keysSchema = z.compile(pairKeysSchema);
 
@@ -39,113 +34,105 @@ const READ_HEADERS = {
   'Mokka-Role': 'leader or follower; the leader has a read confirmed soonest',
 };
 
-/** `GET /v1/kv?keyPrefix=config/`. */
-const listRoute: Route = {
-  method: 'get',
-  path: '/v1/kv',
-  operationId: 'getPairs',
-  scope: 'read',
-  summary: 'A page of pairs, sorted by key, and confirmed by a quorum.',
-  querySchema: pairQuerySchema,
-  answers: {
-    200: { description: 'A page of pairs', headers: READ_HEADERS, content: { [JSON_TYPE]: pairPageSchema } },
-  },
-  serve: (exchange, context) => {
-    const { after, limit = PAGE_LOGS_DEFAULT } = checked(exchange.query, pairQuerySchema);
-    requireEncoded(exchange.incoming.url);
-    const { key, keyPrefix, withReserved } = keyOptionsIn(exchange);
-    if (key !== undefined && (keyPrefix ?? after) !== undefined)
-      throw badArgument('key cannot be combined with keyPrefix or after');
-    return respond(exchange, context, (pairs) =>
-      key === undefined ? pairs.page({ keyPrefix, after, limit, withReserved }) : pageOfKey(pairs, key),
-    );
-  },
-};
-
-/** `GET /v1/kv/config/flags`. */
-const getRoute: Route = {
-  ...ONE_PAIR,
-  method: 'get',
-  operationId: 'getPair',
-  scope: 'read',
-  summary: 'The pair of a key. A quorum confirms it, and also a 404 with the code NOT_FOUND.',
-  answers: {
-    200: {
-      description: 'The pair',
-      headers: { ...READ_HEADERS, ...AS_OF_HEADER },
-      content: { [JSON_TYPE]: pairSchema },
+export const pairReadRoutes: readonly Route[] = [
+  {
+    method: 'get',
+    path: '/v1/kv',
+    operationId: 'getPairs',
+    scope: 'read',
+    summary: 'A page of pairs, sorted by key, and confirmed by a quorum.',
+    querySchema: pairQuerySchema,
+    answers: {
+      200: {
+        description: 'A page of pairs',
+        headers: READ_HEADERS,
+        content: { [JSON_TYPE]: pairPageSchema },
+      },
+    },
+    serve: (exchange, context) => {
+      const { after, limit = PAGE_LOGS_DEFAULT } = checked(exchange.query, pairQuerySchema);
+      requireEncoded(exchange.incoming.url);
+      const { key, keyPrefix, withReserved } = keyOptionsIn(exchange);
+      if (key !== undefined && (keyPrefix ?? after) !== undefined)
+        throw badArgument('key cannot be combined with keyPrefix or after');
+      return respond(exchange, context, (pairs) =>
+        key === undefined ? pairs.page({ keyPrefix, after, limit, withReserved }) : pageOfKey(pairs, key),
+      );
     },
   },
-  serve: (exchange, { node, readBytes }) => {
-    const key = pairKeyIn(exchange);
-    const reader = node.pairs;
-    return respondWithinBudget(exchange, readBytes, async () => {
-      const {
-        pairs: [pair],
-        index,
-      } = await pageOfKey(reader, key);
-      if (pair !== undefined) return asOf(index, answerWith(pair, exchange, node));
-      return asOf(index, problemAnswer(new RequestError('NOT_FOUND', 'there is no pair with this key')));
-    });
-  },
-};
-
-/** `POST /v1/read`. It changes nothing, but is a POST because a thousand keys do not fit into a URL. */
-const readRoute: Route = {
-  method: 'post',
-  path: '/v1/read',
-  operationId: 'readPairs',
-  scope: 'read',
-  summary:
-    'The pairs of many keys, as of one index, and confirmed by a quorum. A JSON body may also have conditions, as at /v1/check.',
-  querySchema: noQuerySchema,
-  body: { [JSON_TYPE]: pairKeysSchema, [NDJSON_TYPE]: pairKeysSchema },
-  answers: {
-    200: {
-      description:
-        'A result for each key. With NDJSON: one such line for each line, or a problem, which ends the answer',
-      headers: READ_HEADERS,
-      content: { [JSON_TYPE]: pairResultsSchema, [NDJSON_TYPE]: pairResultsSchema },
+  {
+    ...ONE_PAIR,
+    method: 'get',
+    operationId: 'getPair',
+    scope: 'read',
+    summary: 'The pair of a key. A quorum confirms it, and also a 404 with the code NOT_FOUND.',
+    answers: {
+      200: {
+        description: 'The pair',
+        headers: { ...READ_HEADERS, ...AS_OF_HEADER },
+        content: { [JSON_TYPE]: pairSchema },
+      },
+    },
+    serve: (exchange, { node, readBytes }) => {
+      const key = pairKeyIn(exchange);
+      return respondWithinBudget(exchange, readBytes, async () => {
+        const { pairs, index } = await pageOfKey(node.pairs, key);
+        const [pair] = pairs;
+        if (pair !== undefined) return asOf(index, answerWith(pair, exchange, node));
+        return asOf(index, problemAnswer(new RequestError('NOT_FOUND', 'there is no pair with this key')));
+      });
     },
   },
-  serve: async (exchange, context) => {
-    if (hasLines(exchange.incoming)) return readLines(exchange, context);
-    requireJson(exchange, '{"keys":["a","b"]}');
-    const content = await readContent(exchange, context);
-    if (isTransaction(content)) return check(exchange, context, content);
-    const { keys } = checked(content, keysSchema);
-    return respond(exchange, context, (pairs) => resultsOf(pairs, keys));
-  },
-};
-
-/**
- * `POST /v1/check`: checks the conditions of a transaction without writes. `/v1/read` accepts the same body,
- * but the OpenAPI document describes it only here: with two kinds of responses at one path, programs with
- * generated types would no longer compile.
- */
-const checkRoute: Route = {
-  method: 'post',
-  path: '/v1/check',
-  operationId: 'check',
-  scope: 'read',
-  summary: 'Checks the conditions of a transaction that writes nothing. A quorum confirms the result.',
-  querySchema: noQuerySchema,
-  body: { [JSON_TYPE]: checkSchema },
-  answers: {
-    200: {
-      description: 'All conditions hold',
-      headers: READ_HEADERS,
-      content: { [JSON_TYPE]: checkedSchema },
+  /** This changes nothing, but is a POST because a thousand keys do not fit into a URL. */
+  {
+    method: 'post',
+    path: '/v1/read',
+    operationId: 'readPairs',
+    scope: 'read',
+    summary:
+      'The pairs of many keys, as of one index, and confirmed by a quorum. A JSON body may also have conditions, as at /v1/check.',
+    body: { [JSON_TYPE]: pairKeysSchema, [NDJSON_TYPE]: pairKeysSchema },
+    answers: {
+      200: {
+        description:
+          'A result for each key. With NDJSON: one such line for each line, or a problem, which ends the answer',
+        headers: READ_HEADERS,
+        content: { [JSON_TYPE]: pairResultsSchema, [NDJSON_TYPE]: pairResultsSchema },
+      },
+    },
+    serve: async (exchange, context) => {
+      if (hasLines(exchange.incoming)) return readLines(exchange, context);
+      requireJson(exchange, '{"keys":["a","b"]}');
+      const content = await readContent(exchange, context);
+      if (isTransaction(content)) return check(exchange, context, content);
+      const { keys } = checked(content, keysSchema);
+      return respond(exchange, context, (pairs) => resultsOf(pairs, keys));
     },
   },
-  serve: async (exchange, context) => {
-    requireJson(exchange, '{"conditions":[…]}');
-    return check(exchange, context, await readContent(exchange, context));
+  /**
+   * `/v1/read` accepts the same body, but the OpenAPI document describes it only here: with two kinds of
+   * responses at one path, programs with generated types would no longer compile.
+   */
+  {
+    method: 'post',
+    path: '/v1/check',
+    operationId: 'check',
+    scope: 'read',
+    summary: 'Checks the conditions of a transaction that writes nothing. A quorum confirms the result.',
+    body: { [JSON_TYPE]: checkSchema },
+    answers: {
+      200: {
+        description: 'All conditions hold',
+        headers: READ_HEADERS,
+        content: { [JSON_TYPE]: checkedSchema },
+      },
+    },
+    serve: async (exchange, context) => {
+      requireJson(exchange, '{"conditions":[…]}');
+      return check(exchange, context, await readContent(exchange, context));
+    },
   },
-};
-
-/** Reads pairs, and checks conditions. */
-export const pairReadRoutes: readonly Route[] = [listRoute, getRoute, readRoute, checkRoute];
+];
 
 async function readContent(exchange: HttpExchange, { bytes }: RouteContext): Promise<unknown> {
   return parseJson(await readBody(exchange, bytes, HTTP_WRITE_BYTES_MAX), FEWER_PARTS);
@@ -204,7 +191,7 @@ function respond(
 
 function answerWith(content: object, exchange: HttpExchange, node: RouteContext['node']): HttpAnswer {
   const body = new JsonText().add(JSON.stringify(content));
-  return { status: 200, headers: Object.assign(offersOf(exchange, node), FOUND), body };
+  return { status: 200, headers: Object.assign(offersOf(exchange, node), FRESH_JSON), body };
 }
 
 function offersOf(exchange: HttpExchange, node: RouteContext['node']): Record<string, string> {

@@ -13,46 +13,38 @@ const WRITE = {
   answers: { 201: STORED },
 } as const;
 
-/** `PUT /v1/kv/config/flags`. */
-const putRoute: Route = {
-  ...WRITE,
-  method: 'put',
-  operationId: 'putPair',
-  summary:
-    'Appends a log that sets the value of a key. The pair stays when that log is trimmed. With ttlMs it expires.',
-  headers: { ...WRITE.headers, 'If-Match': '*: store only if the pair exists' },
-  body: { [JSON_TYPE]: putSchema },
-  serve: (exchange, context) => {
-    const key = pairKeyIn(exchange);
-    requireJson(exchange, '{"value":"…"}');
-    const needsPair = tagsOf(exchange.incoming.headers['if-match']).includes('*');
-    return appendOne(
-      exchange,
-      context,
-      (body) => ({ key, ...parseBody(body, putSchema), kv: 'put' }),
-      needsPair,
-    );
+export const pairWriteRoutes: readonly Route[] = [
+  {
+    ...WRITE,
+    method: 'put',
+    operationId: 'putPair',
+    summary:
+      'Appends a log that sets the value of a key. The pair stays when that log is trimmed. With ttlMs it expires.',
+    headers: { ...WRITE.headers, 'If-Match': '*: store only if the pair exists' },
+    body: { [JSON_TYPE]: putSchema },
+    serve: (exchange, context) => {
+      const key = pairKeyIn(exchange);
+      requireJson(exchange, '{"value":"…"}');
+      const needsPair = tagsOf(exchange.incoming.headers['if-match']).includes('*');
+      const logIn = (body: string) => ({ key, ...parseBody(body, putSchema), kv: 'put' as const });
+      return appendOne(exchange, context, logIn, needsPair);
+    },
   },
-};
-
-/** `DELETE /v1/kv/config/flags`. */
-const deleteRoute: Route = {
-  ...WRITE,
-  method: 'delete',
-  operationId: 'deletePair',
-  summary: 'Appends a log that deletes the pair of a key. A missing pair is no error.',
-  serve: (exchange, context) => {
-    const key = pairKeyIn(exchange);
-    return appendOne(exchange, context, (body) => {
-      if (['', '{}'].includes(body.trim())) return { key, value: '', kv: 'delete' };
-      throw badArgument({
-        cause: 'a delete takes no body',
-        outcome: 'nothing was stored',
-        advice: 'send a condition as the header Mokka-If-Index',
+  {
+    ...WRITE,
+    method: 'delete',
+    operationId: 'deletePair',
+    summary: 'Appends a log that deletes the pair of a key. A missing pair is no error.',
+    serve: (exchange, context) => {
+      const key = pairKeyIn(exchange);
+      return appendOne(exchange, context, (body) => {
+        if (['', '{}'].includes(body.trim())) return { key, value: '', kv: 'delete' };
+        throw badArgument({
+          cause: 'a delete takes no body',
+          outcome: 'nothing was stored',
+          advice: 'send a condition as the header Mokka-If-Index',
+        });
       });
-    });
+    },
   },
-};
-
-/** Puts and deletes pairs. */
-export const pairWriteRoutes: readonly Route[] = [putRoute, deleteRoute];
+];

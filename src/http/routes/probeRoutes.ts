@@ -1,13 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MemberStatus, NodeInfo } from '../../api';
 import { READY_BEHIND_ENTRIES } from '../../limits/http';
-import type { HttpExchange } from '../answers/HttpExchange';
 import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { isConfirmed } from '../answers/QuorumWatch';
 import type { RouteContext, Route } from '../contract/Route';
-import { livenessSchema, noQuerySchema, readinessSchema, readyQuerySchema } from '../contract/schemas';
+import { livenessSchema, readinessSchema, readyQuerySchema } from '../contract/schemas';
 import { checked } from '../requests/requestBody';
-import { roleHeader } from './roleHeader';
+import { roleHeader } from './answerHeaders';
 
 /**
  * How long, in ms, a request to `/livez` or `/readyz` waits for the node. A supervisor should wait longer.
@@ -24,14 +23,13 @@ export const liveRoute: Route = {
   operationId: 'getLiveness',
   scope: null,
   summary: 'Whether the process and its store work.',
-  querySchema: noQuerySchema,
   answers: {
     200: { description: 'The node is live', content: { [JSON_TYPE]: livenessSchema } },
     503: { description: 'The node is not live', content: { [JSON_TYPE]: livenessSchema } },
   },
   serve: async (exchange, { node }) => {
     const live = isLive(await inTime(node.getDb().getState().getInfo()));
-    sendResult(exchange, live, { status: live ? 'live' : 'not live' });
+    exchange.answer(jsonAnswer(live ? 200 : 503, { status: live ? 'live' : 'not live' }));
   },
 };
 
@@ -40,7 +38,6 @@ export function isLive(info: NodeInfo | null): boolean {
   return info !== null && info.diskHangs !== true;
 }
 
-/** One of the conditions for a ready node. */
 export interface Check {
   readonly name: string;
   readonly ok: boolean;
@@ -63,15 +60,12 @@ export const readyRoute: Route = {
     const { verbose, quorum } = checked(exchange.query, readyQuerySchema);
     const { checks, problem } = await (quorum === undefined ? readiness(node) : confirmation(node));
     const ready = checks.every(({ ok }) => ok);
-    sendResult(
-      exchange,
-      ready,
-      {
-        status: ready ? 'ready' : 'not ready',
-        ...(verbose === undefined ? {} : { checks, problem }),
-      },
-      quorum === undefined ? {} : headersForClient(node, ready),
-    );
+    const content = {
+      status: ready ? 'ready' : 'not ready',
+      ...(verbose !== undefined && { checks, problem }),
+    };
+    const headers = quorum === undefined ? {} : headersForClient(node, ready);
+    exchange.answer(jsonAnswer(ready ? 200 : 503, content, headers));
   },
 };
 
@@ -115,10 +109,6 @@ export function readyChecks(info: NodeInfo | null, members: readonly MemberStatu
     { name: 'log up to date', ok: behind !== null && behind < READY_BEHIND_ENTRIES },
     ...(info?.pairs === undefined ? [] : [{ name: 'pairs loaded', ok: own?.loadsPairs !== true }]),
   ];
-}
-
-function sendResult(exchange: HttpExchange, ok: boolean, content: object, headers = {}): void {
-  exchange.answer(jsonAnswer(ok ? 200 : 503, content, headers));
 }
 
 /** The result of a call to the node; null if the call fails or takes too long. */

@@ -4,7 +4,7 @@ import type { Entry } from '../../entry/Entry';
 import { badArgument, RequestError } from '../../shared/requestErrors';
 import { HTTP_IDLE_MS } from '../../limits/http';
 import { respondWithinBudget, type HttpExchange } from '../answers/HttpExchange';
-import { NOT_STORED, revalidated, JSON_TYPE } from '../answers/jsonAnswer';
+import { revalidated, JSON_TYPE, found } from '../answers/jsonAnswer';
 import { JsonText } from '../answers/JsonText';
 import { withKeepAlives } from '../answers/KeepAlives';
 import type { HttpAnswer } from '../answers/problemAnswer';
@@ -13,7 +13,6 @@ import {
   entryPathSchema,
   entrySchema,
   isWholeNumber,
-  noQuerySchema,
   pageSchema,
   readQuerySchema,
   streamLineSchema,
@@ -23,7 +22,6 @@ import { keyOptionsIn } from '../requests/keyOptions';
 import { checkIdentity, checkSeen } from '../requests/position';
 import { checked } from '../requests/requestBody';
 
-/** `GET /v1/log/17`. */
 export const entryRoute: Route = {
   method: 'get',
   path: '/v1/log/{index}',
@@ -31,7 +29,6 @@ export const entryRoute: Route = {
   scope: 'read',
   summary: 'One log, by its index. A 404 is confirmed by a quorum.',
   pathSchema: entryPathSchema,
-  querySchema: noQuerySchema,
   headers: { 'If-None-Match': 'the ETag of a cached copy of the log' },
   answers: {
     200: {
@@ -101,19 +98,13 @@ export const logRoute: Route = {
     if (identity !== undefined) await checkIdentity(context.node, identity);
     // A client that sends `identity` is resuming, so it has seen the log before `from`.
     const seen = resumed ?? (identity === undefined ? 0 : from - 1);
-    if (follow === undefined)
-      await (wait ? longPoll : readPage)(exchange, context, {
-        from,
-        limit: limit ?? PAGE_LOGS_DEFAULT,
-        wait: wait ?? 0,
-        seen,
-        keys,
-      });
-    else
-      await new FollowStream(exchange, context, follow === 'sse' ? SSE : NDJSON, keys).run(
-        resumed === null ? from : resumed + 1,
-        seen,
-      );
+    if (follow !== undefined) {
+      const stream = new FollowStream(exchange, context, follow === 'sse' ? SSE : NDJSON, keys);
+      return stream.run(resumed === null ? from : resumed + 1, seen);
+    }
+    const request = { from, limit: limit ?? PAGE_LOGS_DEFAULT, wait: wait ?? 0, seen, keys };
+    const read = (): Promise<void> => readPage(exchange, context, request);
+    return wait ? withKeepAlives(exchange, context.keepAlives, read) : read();
   },
 };
 
@@ -125,11 +116,6 @@ interface PageRequest {
   /** Index of a log that the reader says it has seen; 0: none. */
   readonly seen: number;
   readonly keys: KeyOptions;
-}
-
-/** Serves a page with `wait`. */
-function longPoll(exchange: HttpExchange, context: RouteContext, request: PageRequest): Promise<void> {
-  return withKeepAlives(exchange, context.keepAlives, () => readPage(exchange, context, request));
 }
 
 async function readPage(
@@ -148,11 +134,7 @@ async function readPage(
     if (last === undefined && seen > 0) await checkSeen(node, seen);
     if (last !== undefined && entries.length === limit)
       return revalidated(entries, last, exchange.incoming.headers, () => logsJson(entries, { next }));
-    return {
-      status: 200,
-      headers: { ...NOT_STORED, 'content-type': JSON_TYPE },
-      body: logsJson(entries, { next, upToDate }),
-    };
+    return found(logsJson(entries, { next, upToDate }));
   });
 }
 

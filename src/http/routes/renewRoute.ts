@@ -6,9 +6,8 @@ import { jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import { MemoryBudget } from '../answers/MemoryBudget';
 import { RENEWAL_EXAMPLE, renewalSchema, renewedSchema } from '../contract/renewalSchemas';
 import type { Route } from '../contract/Route';
-import { noQuerySchema } from '../contract/schemas';
 import { checked, parseJson, readBody, requireJson } from '../requests/requestBody';
-import { roleHeader } from './roleHeader';
+import { roleHeader } from './answerHeaders';
 
 const bodySchema = z.compile(renewalSchema);
 
@@ -27,7 +26,6 @@ export function renewRoute(): Route {
     scope: 'append',
     summary:
       'Lets the ttlMs of pairs begin again. A quorum confirms that, and no log is stored. It is safe to repeat the request.',
-    querySchema: noQuerySchema,
     body: { [JSON_TYPE]: renewalSchema },
     answers: {
       200: {

@@ -1,16 +1,14 @@
 import { consumerProblem } from '../../text/consumerProblem';
 import { NOT_STORED, jsonAnswer, JSON_TYPE } from '../answers/jsonAnswer';
 import type { Route } from '../contract/Route';
-import { infoSchema, noQuerySchema, statusSchema } from '../contract/schemas';
+import { infoSchema, statusSchema } from '../contract/schemas';
 
-/** `GET /v1/info`. */
 export const infoRoute: Route = {
   method: 'get',
   path: '/v1/info',
   operationId: 'getInfo',
   scope: 'read',
   summary: 'The last log, and the state of this node; problem says why nothing can be committed.',
-  querySchema: noQuerySchema,
   answers: {
     200: { description: 'The same fields as the info command', content: { [JSON_TYPE]: infoSchema } },
   },
@@ -18,14 +16,12 @@ export const infoRoute: Route = {
     exchange.answer(jsonAnswer(200, await node.getDb().getState().getInfo())),
 };
 
-/** `GET /v1/status`. */
 export const statusRoute: Route = {
   method: 'get',
   path: '/v1/status',
   operationId: 'getStatus',
   scope: 'read',
   summary: 'Each member’s role, reachability, lag, clock offset and HTTP address.',
-  querySchema: noQuerySchema,
   answers: {
     200: { description: 'The same fields as the status command', content: { [JSON_TYPE]: statusSchema } },
   },
@@ -46,14 +42,12 @@ export const statusRoute: Route = {
   },
 };
 
-/** `GET /metrics`. */
 export const metricsRoute: Route = {
   method: 'get',
   path: '/metrics',
   operationId: 'getMetrics',
   scope: 'read',
   summary: 'The node’s metrics for Prometheus.',
-  querySchema: noQuerySchema,
   answers: { 200: { description: 'Prometheus’ text format', content: { 'text/plain': null } } },
   serve: async (exchange, { metrics }) => {
     if (metrics === null) throw new Error('no metrics');

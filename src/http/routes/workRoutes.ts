@@ -21,7 +21,7 @@ import {
 } from '../contract/workSchemas';
 import { checked, hasTooManyParts, parseText, readBody, requireJson } from '../requests/requestBody';
 import { transactionOf } from '../requests/transactionBody';
-import { roleHeader } from './roleHeader';
+import { roleHeader } from './answerHeaders';
 
 const bodySchema = z.compile(workSchema);
 
@@ -33,7 +33,6 @@ export const workRoute: Route = {
   scope: 'append',
   summary:
     'Takes the results of a consumer’s worker, and returns its next events. It needs the scope read too. It is safe to repeat the request.',
-  querySchema: noQuerySchema,
   headers: { [SOURCE_HEADER]: 'Bearer and a second token, which may read the events' },
   body: { [JSON_TYPE]: workSchema },
   answers: {

@@ -14,7 +14,6 @@ import {
   entrySchema,
   minimalEntrySchema,
   minimalLineSchema,
-  noQuerySchema,
   trimmedSchema,
   trimSchema,
 } from '../contract/schemas';
@@ -48,9 +47,8 @@ import {
   requireJson,
 } from '../requests/requestBody';
 import { transactionIn, transactionOptions } from '../requests/transactionBody';
-import { keepOpenHeader } from './keepOpenHeader';
-import { roleHeader } from './roleHeader';
 import { checkIdentity } from '../requests/position';
+import { keepOpenHeader, roleHeader } from './answerHeaders';
 
 /** The headers that the lines of an ordered request may share. */
 const SHARED_HEADERS: readonly string[] = ['mokka-session', 'mokka-since'];
@@ -98,7 +96,6 @@ export const appendRoute: Route = {
   scope: 'append',
   summary:
     'Appends a log, and responds when it is on the disks of a majority. With NDJSON, appends one log per line, and returns one result per line. A body or line may also be a transaction, as at /v1/transaction.',
-  querySchema: noQuerySchema,
   headers: {
     ...WRITE_HEADERS,
     'Mokka-If-Last': 'store only if the last log has this index (0: only if the log is empty)',
@@ -133,7 +130,6 @@ export const transactionRoute: Route = {
   scope: 'append',
   summary:
     'Stores all logs with consecutive indexes if all conditions hold, and otherwise none. With NDJSON, each line is a transaction.',
-  querySchema: noQuerySchema,
   headers: { ...NAME_HEADERS, Prefer: 'as for POST /v1/log' },
   body: { [JSON_TYPE]: transactionSchema, [NDJSON_TYPE]: transactionLineSchema },
   answers: {
@@ -160,7 +156,6 @@ export const trimRoute: Route = {
   operationId: 'trim',
   scope: 'admin',
   summary: 'Permanently removes the logs up to an index, on every node. It is safe to repeat the request.',
-  querySchema: noQuerySchema,
   headers: {
     'Mokka-If-Identity':
       'the identity (see /v1/info) of the cluster that the index is of; any other answers POSITION_FOREIGN',

@@ -3,12 +3,12 @@ import { connect } from '../../../src/client';
 import { AppendStream } from '../../../src/client/appends/AppendStream';
 import { CLIENT_SINCE_MS, CLIENT_STREAM_LOG_GROWTH_MAX } from '../../../src/client/clientLimits';
 import { NodeTransfer } from '../../../src/client/transports/nodeTransport';
-import { HTTP_KEEP_OPEN_MS } from '../../../src/http/routes/keepOpenHeader';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { entry } from '../../support/fakes/FakeNode';
 import { until } from '../../support/until';
 import { RequestError } from '../../../src/shared/requestErrors';
+import { HTTP_KEEP_OPEN_MS } from '../../../src/http/routes/answerHeaders';
 
 /** Appends that follow each other closely share a request. */
 

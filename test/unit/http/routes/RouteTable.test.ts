@@ -1,6 +1,5 @@
 import { get } from 'node:http';
 import type { Route } from '../../../../src/http/contract/Route';
-import { noQuerySchema } from '../../../../src/http/contract/schemas';
 import { RouteTable } from '../../../../src/http/RouteTable';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
 
@@ -8,7 +7,6 @@ function routeOf(method: 'get' | 'post', path: string): Route {
   const served = {
     operationId: path,
     summary: path,
-    querySchema: noQuerySchema,
     answers: {},
     serve: () => undefined,
   };
