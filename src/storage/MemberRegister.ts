@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { MEMBERS_MAX, MEMBERS_LISTED_MAX } from '../limits/config';
 
-/** The schema of a term, a version or a member's number: a safe integer from 0 on. */
-const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
+const wholeNumber = z.int().min(0);
 
 /** The schema of a member's address: `tcp://host:port/publicKey`. */
 export const memberAddress = z.string().regex(/^tcp:\/\/[^/]{1,264}\/[0-9a-f]{130}$/);
@@ -52,7 +51,6 @@ export type RegisterVersion = Pick<MemberRegister, 'term' | 'version'>;
 /** The lowest cluster level at which a store saves a register of members. */
 export const REGISTER_LEVEL = 1;
 
-/** The register version of a node that has no register yet. */
 export const NO_REGISTER: RegisterVersion = { term: 0, version: 0 };
 
 /**

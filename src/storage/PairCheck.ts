@@ -1,7 +1,6 @@
 import { entryHashHex, EntryKind, entryTrim, isPairEntry, type Entry } from '../entry/Entry';
 import { restoredEnd, restoredIdentity } from '../entry/RestoredEnd';
 
-/** The result of a {@link PairCheck}. */
 export interface CheckedPairs {
   /**
    * Set if a trimmed Raft log has pairs, and ends before the trim entry that set its floor. The copies of

@@ -19,7 +19,6 @@ export interface ReadableFile {
 export interface StoreFile extends ReadableFile {
   /** Writes the first `length` bytes, completely, at an offset. */
   write(bytes: Buffer, at: number, length: number): void;
-  /** Cuts the file to this length. */
   truncate(size: number): void;
   /** Writes all data to disk. */
   sync(): void;
@@ -36,7 +35,6 @@ export interface StoreFile extends ReadableFile {
   beginSync?(done: (error: Error | null) => void): RunningSync | null;
 }
 
-/** A sync on another thread. */
 export interface RunningSync {
   /** Returns when the sync has ended, or throws its error. Call this at most once, and not after `done`. */
   wait(): void;

@@ -1,7 +1,5 @@
 import { REMEMBERED_PUSHES_MAX } from '../limits/log';
-
-const KiB = 1024;
-const MiB = 1024 * KiB;
+import { KiB, MiB } from '../limits/bytes';
 
 /**
  * The length of each file of the journal, bytes. Each is read and checked at a start, which takes some 10 ms.
@@ -106,12 +104,6 @@ export const ARCHIVE_RETRY_MS = 10_000;
  * connection to it hangs.
  */
 export const ARCHIVE_SLOW_MS = 60_000;
-
-/**
- * The chunk size in bytes for comparing a file with its copy in the archive. It needs few reads and little
- * memory. The reads run on another thread.
- */
-export const ARCHIVE_COMPARE_BYTES = MiB;
 
 /**
  * Bytes of entries that a conversion of an earlier format holds and writes at once: few syncs, and signals

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { StartError } from '../shared/errors';
 import type { ReadableFile } from './StoreDisk';
+import { parse } from '../shared/shapes';
 
 /**
  * How this version notices that a later one wrote a file.
@@ -69,7 +70,7 @@ export function writtenLater(needs: string | null): string {
  * @throws StartError DATA_FOREIGN when this version does not understand it
  */
 export function readProven<Content>(path: string, schema: z.ZodType<Content>, json: string): Content {
-  const content = parseJson(json);
+  const content = parse(json);
   const read = schema.safeParse(content);
   if (read.success) return read.data;
   throw laterVersion(path, needing.safeParse(content).data?.needs ?? null, read.error);
@@ -90,13 +91,4 @@ export function refuseStamped(file: ReadableFile, at: number): void {
 export function releaseIn(bytes: Buffer): string | null {
   const [name] = bytes.toString('latin1', 0, RELEASE_BYTES).split('\0');
   return release.safeParse(name).data ?? null;
-}
-
-/** Returns undefined for invalid JSON. */
-function parseJson(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return undefined;
-  }
 }

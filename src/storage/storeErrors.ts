@@ -60,7 +60,6 @@ const ADVICE: Readonly<Record<string, string>> = {
 const ADVICE_ELSE =
   'check that this user may write there and that the disk works and has space, then start again';
 
-/** Whether an error of the system says that there is no space left on the disk. */
 export function isDiskFull(thrown: unknown): boolean {
   const { code }: NodeJS.ErrnoException = toError(thrown);
   return code === 'ENOSPC' || code === 'EDQUOT';
@@ -77,7 +76,6 @@ export function asStoreFailed(thrown: unknown, what: string): Error {
   return new StartError('STORE_FAILED', `${what}: ${error.message}; ${advice}`, { cause: error });
 }
 
-/** The error of an open store whose write has failed. */
 export function writeFailed(thrown: unknown, place: string): StartError {
   const { code = '', message }: NodeJS.ErrnoException = toError(thrown);
   const ofFiles = lacksDescriptors(thrown) ? ADVICE[code] : undefined;

@@ -43,7 +43,6 @@ export function checkRestored(store: LogStore): void {
   invariant(store.identity === null, () => `restored, and of the cluster ${String(store.identity)}`);
 }
 
-/** Checks that the cluster's level does not fall. */
 export function checkLevel(store: LogStore, next: number): void {
   checkMarked(store);
   const { level = 0 } = store;

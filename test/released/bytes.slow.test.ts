@@ -271,7 +271,7 @@ describe('a closed segment', () => {
       { first: 25, next: 30, start: 0, end: 890 },
       { first: 44, next: 48, start: 3382, end: 4076 },
     ]);
-    expect(segment.keys).toMatchObject({
+    expect(segment.footer).toMatchObject({
       keySeed: 'ca406ccf3e84cacf72b45fb03724fa94',
       keyCount: 22,
       keyFirsts: [69598707713],
@@ -279,11 +279,11 @@ describe('a closed segment', () => {
   });
 
   test('is written again with the same bytes', () => {
-    const { first, keys, bytes } = read();
+    const { first, footer, bytes } = read();
     const entries = decodeEntries(content.subarray(0, bytes));
     const rewritten = Segment.begin(first, SMALL.BLOCK_BYTES);
     const file = disk.create('rewritten');
-    const recent = new RecentKeys(first, new KeyHash(keys.keySeed));
+    const recent = new RecentKeys(first, new KeyHash(footer.keySeed));
     entries.forEach((entry) => recent.add(entry));
     rewritten.append(entries, file);
     new SegmentClosing(rewritten, recent).end(file);

@@ -75,7 +75,6 @@ export class ArchivedSegment implements ArchiveSource {
     this.close();
   }
 
-  /** Closes the file. */
   close(): void {
     this.opened?.file.close();
     this.opened = null;

@@ -92,8 +92,7 @@ export class DirectoryArchive implements SegmentArchive {
       )
       .then(() => {
         if (this.closing.signal.aborted) return;
-        this.pollTimer = setTimeout(() => this.watch(), retryMs);
-        this.pollTimer.unref();
+        this.pollTimer = setTimeout(() => this.watch(), retryMs).unref();
       });
   }
 
@@ -101,8 +100,10 @@ export class DirectoryArchive implements SegmentArchive {
     const { retryMs = ARCHIVE_RETRY_MS, slowMs = ARCHIVE_SLOW_MS } = this.options;
     const slow = new Error(`a file takes longer than ${slowMs / 1000} s`);
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => (this.failure = problemWith(this.directory, dirname(path), slow)), slowMs);
-    this.timer.unref();
+    this.timer = setTimeout(
+      () => (this.failure = problemWith(this.directory, dirname(path), slow)),
+      slowMs,
+    ).unref();
     this.move(path, nodeFolder(this.directory, identity, this.index)).then(
       () => {
         clearTimeout(this.timer);
@@ -113,8 +114,7 @@ export class DirectoryArchive implements SegmentArchive {
         if (this.closing.signal.aborted) return;
         clearTimeout(this.timer);
         this.failure = problemWith(this.directory, dirname(path), toError(error));
-        this.timer = setTimeout(() => this.take(path, identity, done), retryMs);
-        this.timer.unref();
+        this.timer = setTimeout(() => this.take(path, identity, done), retryMs).unref();
       },
     );
   }

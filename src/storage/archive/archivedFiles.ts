@@ -29,7 +29,6 @@ export function nodeFolder(archive: string, identity: string, index: number): st
   return join(archive, `cluster-${identity}`, `node-${index}`);
 }
 
-/** A segment file in an archive. */
 export interface ArchivedFile {
   readonly path: string;
   /** The segment's original name in the store. */
@@ -72,15 +71,10 @@ export function filesOfCluster(
       `${archive} holds neither a node's data nor archived segments: name a directory like data/node-0, or an archive`,
     );
   const clusters = [...new Set(files.flatMap(({ identity }) => identity ?? []))];
-  const wanted = store?.identity ?? clusters[0];
-  const chosen = files.filter(({ identity }) => identity === null || identity === wanted);
-  const isClear =
-    store?.identity !== null && store?.identity !== undefined ? chosen.length > 0 : clusters.length <= 1;
-  if (isClear) return chosen;
-  const whose =
-    store === null || store.identity === null
-      ? ''
-      : `, and ${store.place} belongs to cluster ${store.identity}`;
+  const own = store?.identity ?? null;
+  const chosen = files.filter(({ identity }) => identity === null || identity === (own ?? clusters[0]));
+  if (own === null ? clusters.length <= 1 : chosen.length > 0) return chosen;
+  const whose = own === null ? '' : `, and ${store?.place} belongs to cluster ${own}`;
   throw new StartError(
     'DATA_FOREIGN',
     `${archive} holds logs of ${clusters.map((identity) => `cluster ${identity}`).join(' and of ')}${whose}: name the archive of this cluster, or one of the folders cluster-… in it`,

@@ -9,9 +9,7 @@ import { StartError } from '../../shared/errors';
 export interface ArchiveSource {
   /** The path for error messages. */
   readonly path: string;
-  /** The index of the first entry. */
   readonly first: number;
-  /** The index of the last entry. */
   readonly last: number;
   /**
    * The entry at an index. It must follow `previous`, which is null if the entry before is not known.

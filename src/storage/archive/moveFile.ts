@@ -1,10 +1,10 @@
-import { randomBytes } from 'node:crypto';
-import { copyFile, open, rename, unlink, type FileHandle } from 'node:fs/promises';
+import { createHash, randomBytes } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { copyFile, rename, unlink } from 'node:fs/promises';
 import { basename, dirname, join, parse } from 'node:path';
 import { toError } from '../../shared/errors';
 import { syncDirectoryLater, syncFileLater } from '../../system/files';
 import { sizeOf } from '../directory/durableFile';
-import { ARCHIVE_COMPARE_BYTES } from '../StoreLimits';
 import { partName } from './archivedFiles';
 
 /** Renames a file as the system does. It fails with EXDEV when the new name is on another file system. */
@@ -74,29 +74,11 @@ async function copy(from: string, to: string): Promise<void> {
 }
 
 async function isSame(one: string, other: string): Promise<boolean> {
-  if ((await sizeOf(one)) !== (await sizeOf(other))) return false;
-  const files: FileHandle[] = [];
-  try {
-    for (const path of [one, other]) files.push(await open(path, 'r'));
-    const pieces = files.map(() => Buffer.alloc(ARCHIVE_COMPARE_BYTES));
-    for (let at = 0; ; at += ARCHIVE_COMPARE_BYTES) {
-      const read = await Promise.all(files.map((file, which) => readAt(file, pieces[which], at)));
-      const [first, second] = read;
-      if (first === undefined || second === undefined || !first.equals(second)) return false;
-      if (first.length < ARCHIVE_COMPARE_BYTES) return true;
-    }
-  } finally {
-    for (const file of files) await file.close();
-  }
+  return (await sizeOf(one)) === (await sizeOf(other)) && (await hashOf(one)) === (await hashOf(other));
 }
 
-/** Reads from an offset until the buffer is full or the file ends. */
-async function readAt(file: FileHandle, into = Buffer.alloc(0), at = 0): Promise<Buffer> {
-  let read = 0;
-  while (read < into.length) {
-    const { bytesRead } = await file.read(into, read, into.length - read, at + read);
-    if (bytesRead === 0) break;
-    read += bytesRead;
-  }
-  return into.subarray(0, read);
+async function hashOf(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
+  return hash.digest('hex');
 }

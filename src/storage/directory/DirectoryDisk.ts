@@ -20,7 +20,6 @@ import { errorOf, isMissing } from '../../system/systemErrors';
 import { JournalSyncs } from './JournalSyncs';
 import { SpareDescriptors } from './SpareDescriptors';
 
-/** The files of a store in a directory of the file system. */
 export class DirectoryDisk implements StoreDisk {
   private readonly journalSyncs = new JournalSyncs();
 

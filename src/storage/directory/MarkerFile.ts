@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { IDENTITY } from '../../shared/contract';
@@ -9,7 +9,7 @@ import { damaged } from '../storeErrors';
 import { ERASURE_RELEASE, PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
 import { ERASURE_LEVEL, PAIRS_LEVEL, TRANSACTIONS_LEVEL, type LogStore } from '../LogStore';
 import { memberRegister, type MemberRegister } from '../MemberRegister';
-import type { StoreDisk } from '../StoreDisk';
+import { type StoreDisk, readContent } from '../StoreDisk';
 import { replaceFile } from './durableFile';
 import { earlierFormat } from './earlierFormats';
 
@@ -41,7 +41,6 @@ const TRANSACTIONS_FORMAT = 9;
 /** The marker's format from {@link ERASURE_LEVEL} on. It may have the field `erasedTo` too. */
 const ERASURE_FORMAT = 10;
 
-/** The name of the marker in a data directory. */
 export const MARKER_NAME = 'marker.json';
 
 /** For stored data: markers up to this format have no checksum. */
@@ -81,7 +80,6 @@ const marker = z.discriminatedUnion('format', [
 export interface StoreOwner {
   /** The fingerprint of the node's cluster. */
   readonly clusterId: string;
-  /** The node's public key. */
   readonly publicKey: string;
   /**
    * The public keys of the cluster's members, by INDEX. If they are known, messages can name the member whose
@@ -97,15 +95,13 @@ export interface Marked extends Pick<LogStore, 'membership' | 'identity'> {
    * is known.
    */
   readonly restored: RestoredEnd | null;
-  /** The cluster's level, which shows which features it has used. */
   readonly level: number;
   /** The members of the cluster; null until they first change. */
   readonly memberRegister: MemberRegister | null;
   /** See {@link StoredErasure.doneTo}. */
-  readonly erasedTo: number;
+  erasedTo: number;
 }
 
-/** The state of a store without a marker. */
 const UNMARKED: Marked = {
   membership: 'none',
   identity: null,
@@ -189,8 +185,8 @@ export function readStoreOwner(disk: StoreDisk): StoreOwner | null {
 
 function readMarker(disk: StoreDisk): z.infer<typeof marker> | undefined {
   const path = join(disk.place, MARKER_NAME);
-  const text = readText(disk);
-  if (text === null) return undefined;
+  const text = readContent(disk, MARKER_NAME)?.toString();
+  if (text === undefined) return undefined;
   const content = parseJson(path, text);
   const old = earlier.safeParse(content);
   if (old.success) throw earlierFormat(path, old.data.format);
@@ -205,25 +201,13 @@ function readMarker(disk: StoreDisk): z.infer<typeof marker> | undefined {
   return readProven(path, marker, text);
 }
 
-function readText(disk: StoreDisk): string | null {
-  const file = disk.open(MARKER_NAME);
-  if (file === null) return null;
-  try {
-    const bytes = Buffer.alloc(file.size);
-    file.read(bytes, 0);
-    return bytes.toString();
-  } finally {
-    file.close();
-  }
-}
-
 function asText(content: object): string {
   return `${JSON.stringify(content, null, 2)}\n`;
 }
 
 /** SHA-256, in hex, over all other fields of the marker. */
 function checksumOf(content: object): string {
-  return createHash('sha256').update(asText(content)).digest('hex');
+  return hash('sha256', asText(content));
 }
 
 function parseJson(path: string, text: string): unknown {
@@ -254,8 +238,7 @@ export function checkOwner(path: string, found: StoreOwner, own: StoreOwner): vo
 }
 
 function clusterName({ clusterId }: StoreOwner): string {
-  const isDemo = isDemoCluster(clusterId);
-  return isDemo ? 'the demo cluster' : `cluster ${clusterId}`;
+  return isDemoCluster(clusterId) ? 'the demo cluster' : `cluster ${clusterId}`;
 }
 
 function memberName({ publicKey }: StoreOwner, { members = [] }: StoreOwner): string {

@@ -17,12 +17,6 @@ const LAYOUT = 'mokka pairs 1';
  */
 const FILE_BYTES_MAX = 2 * (PAIR_BYTES_MAX + RECORD_BYTES_MAX);
 
-/** The store that the file belongs to. */
-interface CheckpointOwner {
-  /** Whether the store would still take logs after it has grown by this many bytes. */
-  hasRoomFor(bytes: number): boolean;
-}
-
 /**
  * The file with the checkpoint of the index of pairs: its content, and a SHA-256. It is written in the
  * background under a temporary name. No call throws, because the index can be rebuilt from the log. A file
@@ -35,7 +29,8 @@ export class CheckpointFile implements StoredCheckpoint {
 
   constructor(
     private readonly disk: StoreDisk,
-    private readonly owner: CheckpointOwner,
+    /** Whether the store would still take logs after it has grown by this many bytes. */
+    private readonly hasRoomFor: (bytes: number) => boolean,
   ) {}
 
   /** The disk space that the saved checkpoint and an unfinished one take. */
@@ -62,7 +57,7 @@ export class CheckpointFile implements StoredCheckpoint {
   }
 
   write(pieces: Iterator<Buffer>, bytes: number): boolean {
-    if (!this.owner.hasRoomFor(bytes)) return false;
+    if (!this.hasRoomFor(bytes)) return false;
     this.attempt(() => {
       this.unfinished = this.disk.create(UNFINISHED_NAME);
       this.writeNext(this.unfinished, pieces, newHash());

@@ -34,8 +34,8 @@ import { KeptReceipts } from '../receipts/KeptReceipts';
 import { ReceiptFiles } from '../receipts/ReceiptFiles';
 import { NameFiles } from '../search/NameFiles';
 import type { SegmentArchive } from '../segments/TrimmedSegments';
-import { freeBytes, releaseReserveIfFull, DiskSpaceMonitor } from '../room/DiskSpaceMonitor';
-import { StoreRoom, type DiskLook } from '../room/StoreRoom';
+import { releaseReserveIfFull, DiskSpaceMonitor } from '../room/DiskSpaceMonitor';
+import { StoreRoom } from '../room/StoreRoom';
 import { NAMES_FOLDER, SEARCH_FOLDER, SearchFolder } from '../search/SearchFolder';
 import { SearchIndexes } from '../search/SearchIndexes';
 import { SEGMENTS_FOLDER } from '../segments/Segments';
@@ -60,6 +60,7 @@ import { CheckpointFile } from './CheckpointFile';
 import { KeySearch } from './KeySearch';
 import { type Loaded, openParts, type Parts } from './openParts';
 import { FileErasure, type ErasedStore } from '../erasure/FileErasure';
+import { type DiskSpace, diskSpaceNow } from '../room/diskSpace';
 
 /** The directory of a node's data, and its owner. */
 export interface DurableLogStoreOptions extends StoreOwner {
@@ -110,7 +111,8 @@ export class DurableLogStore implements LogStore {
   private readonly erasing: FileErasure;
   /** @internal */
   clusterFile: ClusterOfFile | null = null;
-  private failure: StartError | null = null;
+  /** @internal Only this class sets it. */
+  failedWrite: StartError | null = null;
   private closed = false;
   private syncing = false;
   private willWriteCommitted = false;
@@ -155,11 +157,9 @@ export class DurableLogStore implements LogStore {
         return this.keys.candidates(prefix, logNumber);
       },
     };
-    this.checkpoint = new CheckpointFile(disk, {
-      hasRoomFor: (bytes) => storeRoom.of(this.takenBytes + bytes) === 'some',
-    });
+    this.checkpoint = new CheckpointFile(disk, (bytes) => storeRoom.of(this.takenBytes + bytes) === 'some');
     this.pairs = { checkpoint: this.checkpoint, keepRoom: (bytes) => storeRoom.keep(bytes) };
-    this.receipts = KeptReceipts.open(
+    this.receipts = new KeptReceipts(
       new ReceiptFiles(disk),
       parts.segments,
       this.entries,
@@ -215,7 +215,7 @@ export class DurableLogStore implements LogStore {
         await convertEarlier(disk, {
           owner,
           openStore: (built) => DurableLogStore.openOn(built, owner, NO_LOCK),
-          freeBytes: () => freeBytes(directory),
+          freeBytes: () => diskSpaceNow(directory).freeBytes,
           listener: conversion,
         });
         let monitor: DiskSpaceMonitor | null = null;
@@ -303,11 +303,6 @@ export class DurableLogStore implements LogStore {
     return this.loaded.tail.last ?? this.loaded.lastWritten;
   }
 
-  /** @internal */
-  get failedWrite(): Error | null {
-    return this.failure;
-  }
-
   get room(): Room {
     return this.storeRoom.of(this.takenBytes);
   }
@@ -337,10 +332,10 @@ export class DurableLogStore implements LogStore {
    * Updates the store's room from a measurement of its disk. Returns how many bytes of disk space should be
    * reserved.
    */
-  lookedAt(disk: DiskLook): number {
+  lookedAt(disk: DiskSpace): number {
     // The measurement does not include the space that the journal's entries will take in segments.
     const takenBytes = this.takenBytes - this.loaded.tail.bytes;
-    const reserve = this.storeRoom.update(disk, takenBytes, this.parts.segments.isRemoving);
+    const reserve = this.storeRoom.update(disk, takenBytes, this.parts.segments.trimmed.isRemoving);
     this.searchIndexes.giveWay();
     return reserve;
   }
@@ -431,7 +426,7 @@ export class DurableLogStore implements LogStore {
     const { journal, segments } = this.parts;
     this.erasing.beginAt(floor);
     this.writing(() => {
-      if (segments.isArchived) this.writeCommitted();
+      if (segments.trimmed.isArchived) this.writeCommitted();
       this.receipts.replace(receipts);
       // The longest `begin` records only fit into an empty journal file.
       journal.rotate(this.state);
@@ -459,7 +454,7 @@ export class DurableLogStore implements LogStore {
   }
 
   get archiveProblem(): string | null {
-    return this.parts.segments.archiveProblem;
+    return this.parts.segments.trimmed.problem;
   }
 
   entryAt(index: number): Entry | null {
@@ -523,7 +518,7 @@ export class DurableLogStore implements LogStore {
   close(): void {
     if (this.closed) return;
     try {
-      if (this.failure !== null) return;
+      if (this.failedWrite !== null) return;
       this.seal();
       this.closeParts();
     } finally {
@@ -687,7 +682,7 @@ export class DurableLogStore implements LogStore {
    * those of the next segment may not be on disk yet.
    */
   private removeTrimmed(): void {
-    if (this.closed || this.failure !== null || this.receipts.isWriting) return;
+    if (this.closed || this.failedWrite !== null || this.receipts.isWriting) return;
     this.parts.segments.removeTrimmed(this.identity, (error) =>
       this.inBackground(error, () => this.removeTrimmed()),
     );
@@ -700,7 +695,7 @@ export class DurableLogStore implements LogStore {
   private syncSegments(): void {
     const { journal, segments } = this.parts;
     if (!this.awaitsSync && segments.unsyncedBytes < this.syncBytes) return;
-    if (this.syncing || !segments.hasUnsynced || this.closed || this.failure !== null) return;
+    if (this.syncing || !segments.hasUnsynced || this.closed || this.failedWrite !== null) return;
     this.syncing = true;
     this.awaitsSync = false;
     segments.syncLater((error) => {
@@ -717,9 +712,9 @@ export class DurableLogStore implements LogStore {
    * never throws.
    */
   private inBackground(error: Error | null, next: () => void): StartError | null {
-    if (this.closed || this.failure !== null) return this.failure;
+    if (this.closed || this.failedWrite !== null) return this.failedWrite;
     const failure = error ?? errorOf(next);
-    return failure === null ? this.failure : this.fail(failure);
+    return failure === null ? this.failedWrite : this.fail(failure);
   }
 
   private remember(entries: readonly Entry[], commitIndex: number): void {
@@ -752,10 +747,10 @@ export class DurableLogStore implements LogStore {
   }
 
   private fail(thrown: unknown): StartError {
-    this.failure = writeFailed(thrown, this.place);
+    this.failedWrite = writeFailed(thrown, this.place);
     // An error of the close is ignored, so that the write's error is reported.
     errorOf(() => this.closeParts());
-    return this.failure;
+    return this.failedWrite;
   }
 
   private closeParts(): void {
@@ -768,7 +763,7 @@ export class DurableLogStore implements LogStore {
   }
 
   private checkUsable(): void {
-    if (this.failure !== null) throw this.failure;
+    if (this.failedWrite !== null) throw this.failedWrite;
     invariant(!this.closed, () => 'call to a closed store');
   }
 }

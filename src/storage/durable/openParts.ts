@@ -1,7 +1,5 @@
 import { GENESIS, type LogPoint } from '../../entry/LogPoint';
 import { EntryKind, type Entry, entryHash } from '../../entry/Entry';
-import type { RestoredEnd } from '../../entry/RestoredEnd';
-import type { Membership } from '../../api';
 import { damaged, damagedSegment } from '../storeErrors';
 import { MarkerFile, type Marked, type StoreOwner } from '../directory/MarkerFile';
 import { Journal, type JournalContent } from '../journal/Journal';
@@ -12,7 +10,6 @@ import type { StoreDisk } from '../StoreDisk';
 import type { StoreLimits } from '../StoreLimits';
 import { EmptyEntries } from '../EmptyEntries';
 import type { HardState } from '../LogStore';
-import type { MemberRegister } from '../MemberRegister';
 import { knownFault } from '../storeRules';
 import { CheckedEntries } from './CheckedEntries';
 import { LogTail } from './LogTail';
@@ -22,7 +19,6 @@ import { LogTail } from './LogTail';
  * journal.
  */
 
-/** The open parts of a store. */
 export interface Parts {
   readonly marker: MarkerFile;
   readonly journal: Journal;
@@ -54,23 +50,17 @@ export function openParts(
   disk.syncNames('');
   const marker = new MarkerFile(disk, owner);
   const marked = marker.read();
-  const journal = new Journal(disk, limits);
-  try {
-    const found = journal.read();
-    checkMarker(disk, marker, marked, found);
-    journal.makeFiles();
-    const content = found ?? EMPTY_JOURNAL;
-    const segments = Segments.open(disk, content.stored, content.floor, limits, archive);
-    try {
-      return { parts: { marker, journal, segments }, loaded: load(segments, marked, content) };
-    } catch (error) {
-      segments.close();
-      throw error;
-    }
-  } catch (error) {
-    journal.close();
-    throw error;
-  }
+  using onFailure = new DisposableStack();
+  const journal = onFailure.adopt(new Journal(disk, limits), (opened) => opened.close());
+  const found = journal.read();
+  checkMarker(disk, marker, marked, found);
+  journal.makeFiles();
+  const content = found ?? EMPTY_JOURNAL;
+  const segments = Segments.open(disk, content.stored, content.floor, limits, archive);
+  onFailure.defer(() => segments.close());
+  const loaded = load(segments, marked, content);
+  onFailure.move();
+  return { parts: { marker, journal, segments }, loaded };
 }
 
 /** Reports a marker without data, or data without a marker, as damage. A node that votes has both. */
@@ -95,13 +85,7 @@ function checkMarker(
  * The part of a store's content that is in memory. It is read at the start. Entries and commitIndex change at
  * each append, and the rest only after the same change on disk.
  */
-export interface Loaded {
-  membership: Membership;
-  identity: string | null;
-  restored: RestoredEnd | null;
-  level: number;
-  memberRegister: MemberRegister | null;
-  erasedTo: number;
+export interface Loaded extends Marked {
   hardState: HardState;
   commitIndex: number;
   floor: LogPoint;

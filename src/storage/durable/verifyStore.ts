@@ -24,7 +24,6 @@ import { MiB } from '../../limits/bytes';
 /** Bytes of entries that `npm run verify` reads between two reports of its progress. */
 const VERIFY_STEP_BYTES = 4 * MiB;
 
-/** The result of a check of a whole Raft log. */
 export interface VerifiedStore extends CheckedPairs {
   /** The point before the first entry. Earlier entries are trimmed, or in no archive that was given. */
   readonly floor: Pick<LogPoint, 'index' | 'logNumber'>;
@@ -34,7 +33,6 @@ export interface VerifiedStore extends CheckedPairs {
   readonly logs: number;
   /** The hash of the last entry, which covers all entries before it; zeros when there is none. */
   readonly headHash: string;
-  /** The bytes of the checked entries. */
   readonly bytes: number;
   /** The number of archived files, and the number of the last log in them; null when no archive was given. */
   readonly archived: { readonly files: number; readonly lastLog: number } | null;
@@ -72,36 +70,29 @@ export async function verifyStore(
         `there is no ${missing}: name a directory like data/node-0, an archive, or a file that backup wrote`,
       );
     all.forEach(refuseEarlier);
-    const owned = all.filter((directory) => readStoreOwner(new DirectoryDisk(directory)) !== null);
-    const [directory, second] = owned;
+    const owned = all.flatMap((directory) => {
+      const owner = readStoreOwner(new DirectoryDisk(directory));
+      return owner === null ? [] : { directory, ...owner };
+    });
+    const [node, second] = owned;
     if (second !== undefined)
       throw new StartError(
         'STORE_FAILED',
-        `${owned.join(' and ')} are both data directories: name one of them`,
+        `${owned.map(({ directory }) => directory).join(' and ')} are both data directories: name one of them`,
       );
-    const archives = all.filter((archive) => archive !== directory);
-    if (directory === undefined) return await walk(sourcesIn(archives, null), null, onProgress);
-    return await verifyDirectory(directory, archives, onProgress);
+    const archives = all.filter((archive) => archive !== node?.directory);
+    if (node === undefined) return await walk(sourcesIn(archives, null), null, onProgress);
+    const store = await DurableLogStore.open({ ...node, archive: KEEP_TRIMMED });
+    try {
+      return await walk(sourcesIn(archives, store), store, onProgress);
+    } finally {
+      store.close();
+    }
   } catch (error) {
     throw asStoreFailed(
       error,
       `cannot check ${all.join(', ')}; a data directory needs to be locked and written to`,
     );
-  }
-}
-
-async function verifyDirectory(
-  directory: string,
-  archives: readonly string[],
-  onProgress: (progress: VerifyProgress) => void,
-): Promise<VerifiedStore> {
-  const owner = readStoreOwner(new DirectoryDisk(directory));
-  if (owner === null) throw new StartError('STORE_FAILED', `${directory} holds no node's data`);
-  const store = await DurableLogStore.open({ directory, ...owner, archive: KEEP_TRIMMED });
-  try {
-    return await walk(sourcesIn(archives, store), store, onProgress);
-  } finally {
-    store.close();
   }
 }
 

@@ -22,7 +22,6 @@ export class EarlierBlocks {
     this.table = lmdb.table('blocks') ?? EMPTY;
   }
 
-  /** How many blocks there are. */
   get count(): number {
     return this.table.count;
   }

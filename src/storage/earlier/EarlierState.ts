@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { HASH_BYTES } from '../../entry/LogPoint';
 import type { HardState } from '../LogStore';
 import type { EarlierMarker } from './EarlierMarker';
+import { parse } from '../../shared/shapes';
 
 const count = z.number().int().nonnegative();
 const generation = z.string().regex(/^[0-9a-f]{32}$/);
@@ -36,7 +37,6 @@ export interface EarlierState {
    * format does not name it.
    */
   readonly previousGeneration: string | null | undefined;
-  /** How many blocks of entries there are. */
   readonly blocks: number;
 }
 
@@ -46,7 +46,7 @@ export interface EarlierState {
  */
 export function decodeEarlierState(format: EarlierMarker['format'], bytes: Buffer): EarlierState | null {
   if (format === 3) {
-    const parsed = state3.safeParse(parseJson(bytes));
+    const parsed = state3.safeParse(parse(bytes.toString()));
     if (!parsed.success) return null;
     const { term, votedFor, commitIndex, journal, blocks } = parsed.data;
     return {
@@ -59,16 +59,8 @@ export function decodeEarlierState(format: EarlierMarker['format'], bytes: Buffe
   }
   const json = bytes.subarray(HASH_BYTES);
   if (!createHash('sha256').update(json).digest().equals(bytes.subarray(0, HASH_BYTES))) return null;
-  const parsed = state4.safeParse(parseJson(json));
+  const parsed = state4.safeParse(parse(json.toString()));
   if (!parsed.success) return null;
   const { journal, ...rest } = parsed.data;
   return { ...rest, generation: journal.current, previousGeneration: journal.previous };
-}
-
-function parseJson(bytes: Buffer): unknown {
-  try {
-    return JSON.parse(bytes.toString());
-  } catch {
-    return undefined;
-  }
 }

@@ -6,13 +6,11 @@ import { damagedEarlier } from '../storeErrors';
 export interface LmdbTable {
   /** The page where the tree begins; null when it has no records. */
   readonly root: number | null;
-  /** The number of records in the table. */
   readonly count: number;
   /** The size of all pages of the table, bytes. */
   readonly bytes: number;
 }
 
-/** A record of a table. */
 export interface LmdbRecord {
   readonly key: Buffer;
   /** Reads the value. @throws StartError DATA_DAMAGED when it is longer than `bytesMax`. */

@@ -24,7 +24,6 @@ export interface ConversionProgress {
   readonly step: 'write' | 'check';
   /** How many entries are written, or checked. */
   readonly done: number;
-  /** The total number of entries. */
   readonly entries: number;
 }
 
@@ -45,7 +44,6 @@ export interface ConversionListener {
   readonly onConverted?: (conversion: Conversion) => void;
 }
 
-/** The parts that a conversion needs from its caller. */
 export interface ConversionTools {
   readonly owner: StoreOwner;
   /** Opens the owner's store of this version on a disk that nothing else uses. */

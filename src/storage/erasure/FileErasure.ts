@@ -130,8 +130,8 @@ export class FileErasure implements StoredErasure {
       () => journal.isWiped,
       () => this.store.record((journaled) => journal.wipe(journaled)),
     );
-    while (segments.hasTrimmedFiles) {
-      if (segments.archiveProblem !== null) throw new Error('trimmed files wait for the archive');
+    while (!segments.trimmed.isEmpty) {
+      if (segments.trimmed.problem !== null) throw new Error('trimmed files wait for the archive');
       yield 'wait';
     }
     disk.remove(REWRITE_NAME);

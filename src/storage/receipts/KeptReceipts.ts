@@ -2,7 +2,7 @@ import { entryHash, type Entry } from '../../entry/Entry';
 import { GENESIS, type LogPoint } from '../../entry/LogPoint';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
 import { errorOf } from '../../system/systemErrors';
-import type { StoredReceipts } from '../LogStore';
+import type { StoredReceipts, LogStore } from '../LogStore';
 import type { Segments } from '../segments/Segments';
 import { RECEIPT_PACE, RECEIPT_STEP_BYTES, RECEIPTS_MAX, type StoreLimits } from '../StoreLimits';
 import { isDiskFull } from '../storeErrors';
@@ -12,12 +12,6 @@ import type { ReceiptFiles } from './ReceiptFiles';
 interface HeldEntries {
   /** The entries from `from` to `to` at most. `after`: the point before the first one; null: not known. */
   read(from: number, to: number, maxBytes: number, maxCount: number, after: LogPoint | null): Entry[];
-}
-
-/** The Raft log to which the receipts belong. */
-interface ReceiptedLog {
-  readonly floor: LogPoint;
-  readonly commitIndex: number;
 }
 
 /**
@@ -30,7 +24,7 @@ interface ReceiptedLog {
  */
 export class KeptReceipts implements StoredReceipts {
   /** Receipts of the last entries before the first segment; null: none are kept. */
-  private written: Receipts | null = null;
+  private written: Receipts | null;
   /**
    * Receipts of entries that are still in segments, as far as {@link prepare} has collected them, without
    * gaps.
@@ -42,30 +36,18 @@ export class KeptReceipts implements StoredReceipts {
   private preparing: LogPoint | null = null;
   /** Receipts that are not on disk, because the disk is or was full. */
   private unwritten: Receipts | null = null;
-  /** The number of writes in flight. */
   private writing = 0;
 
-  private constructor(
+  /** @throws StartError DATA_DAMAGED */
+  constructor(
     private readonly files: ReceiptFiles,
     private readonly segments: Segments,
     private readonly entries: HeldEntries,
-    private readonly log: ReceiptedLog,
+    private readonly log: Pick<LogStore, 'floor' | 'commitIndex'>,
     private readonly hasRoomFor: (bytes: number) => boolean,
     private readonly limits: StoreLimits,
-  ) {}
-
-  /** @throws StartError DATA_DAMAGED */
-  static open(
-    files: ReceiptFiles,
-    segments: Segments,
-    entries: HeldEntries,
-    log: ReceiptedLog,
-    hasRoomFor: (bytes: number) => boolean,
-    limits: StoreLimits,
-  ): KeptReceipts {
-    const kept = new KeptReceipts(files, segments, entries, log, hasRoomFor, limits);
-    kept.written = lastOf(files.readAll(), segments.firstIndex - 1);
-    return kept;
+  ) {
+    this.written = lastOf(files.readAll(), segments.firstIndex - 1);
   }
 
   get first(): number {
@@ -254,7 +236,7 @@ function following(first: Receipts | null, second: Receipts): Receipts {
  */
 function lastOf(batches: readonly Receipts[], last: number): Receipts | null {
   let joined: Receipts | null = null;
-  for (const batch of [...batches].reverse()) {
+  for (const batch of batches.toReversed()) {
     const end = joined === null ? last : joined.first - 1;
     if (batch.first > end || batch.last < end) continue;
     const piece = batch.slice(batch.first, end);

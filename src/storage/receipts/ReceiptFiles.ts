@@ -1,16 +1,16 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
 import { MalformedEntryError, toError } from '../../shared/errors';
 import { RECEIPT_BYTES, Receipts } from '../../entry/Receipts';
 import { errorOf } from '../../system/systemErrors';
 import { INDEX_NAME, indexName } from '../indexName';
 import { damaged } from '../storeErrors';
-import type { StoreDisk, StoreFile } from '../StoreDisk';
+import { type StoreDisk, type StoreFile, readContent } from '../StoreDisk';
+import { HASH_BYTES } from '../../entry/LogPoint';
 
-/** The folder of the receipts in a data directory. */
 export const RECEIPTS_FOLDER = 'receipts';
 
 const MAGIC = Buffer.from('mokkaRC1');
-const HASH_BYTES = 32;
 const UNFINISHED_NAME = /^\d{20}\.new$/;
 
 /**
@@ -74,14 +74,9 @@ export class ReceiptFiles {
         return;
       }
       this.syncing.delete(receipts.first);
-      if (error !== null) {
-        done(error);
-        return;
-      }
-      try {
-        this.disk.rename(unfinished(name), name);
-      } catch (thrown) {
-        done(toError(thrown));
+      const failed = error ?? errorOf(() => this.disk.rename(unfinished(name), name));
+      if (failed !== null) {
+        done(failed);
         return;
       }
       this.addRange(receipts);
@@ -128,7 +123,7 @@ export class ReceiptFiles {
     const name = unfinished(nameOf(receipts.first));
     this.disk.makeFolder(RECEIPTS_FOLDER);
     const content = Buffer.concat([MAGIC, receipts.bytes]);
-    const bytes = Buffer.concat([content, hashOf(content)]);
+    const bytes = Buffer.concat([content, hash('sha256', content, 'buffer')]);
     const file = this.disk.create(name);
     this.syncing.delete(receipts.first);
     try {
@@ -153,20 +148,17 @@ export class ReceiptFiles {
   }
 
   private read(name: string): Receipts {
-    const file = this.disk.open(name);
-    if (file === null) throw damaged(`${this.disk.place}/${name}`, 'is missing');
+    const { place } = this.disk;
+    const bytes = readContent(this.disk, name);
+    if (bytes === null) throw damaged(join(place, name), 'is missing');
     try {
-      const bytes = Buffer.alloc(file.size);
-      file.read(bytes, 0);
       const content = bytes.subarray(0, -HASH_BYTES);
-      if (!hashOf(content).equals(bytes.subarray(-HASH_BYTES)))
+      if (!hash('sha256', content, 'buffer').equals(bytes.subarray(-HASH_BYTES)))
         throw new MalformedEntryError('its checksum is wrong');
       return Receipts.decode(content.subarray(MAGIC.length));
     } catch (error) {
       if (!(error instanceof MalformedEntryError)) throw error;
-      throw damaged(file.path, `is damaged: ${error.message}`, error, this.disk.place);
-    } finally {
-      file.close();
+      throw damaged(join(place, name), `is damaged: ${error.message}`, error, place);
     }
   }
 }
@@ -181,8 +173,4 @@ function unfinished(name: string): string {
 
 function pathOf(name: string): string {
   return `${RECEIPTS_FOLDER}/${name}`;
-}
-
-function hashOf(content: Buffer): Buffer {
-  return createHash('sha256').update(content).digest();
 }

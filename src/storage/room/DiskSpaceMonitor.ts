@@ -1,20 +1,19 @@
 import { randomFillSync } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { open, rm, type FileHandle } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorOf } from '../../system/systemErrors';
 import type { Room } from '../LogStore';
 import { NAMES_FOLDER, SEARCH_FOLDER } from '../search/SearchFolder';
 import { RESERVE_AFTER_MS, RESERVE_STEP_MS, DISK_POLL_MS } from '../StoreLimits';
 import { FILE_MODE, sizeOf } from '../directory/durableFile';
-import { diskSpace, diskSpaceNow } from './diskSpace';
-import { reserveOf, type DiskLook } from './StoreRoom';
+import { diskSpace, diskSpaceNow, type DiskSpace } from './diskSpace';
+import { reserveOf } from './StoreRoom';
 
-/** The store whose disk is watched. */
 export interface MonitoredStore {
   readonly room: Room;
   /** Reports a check of the disk to the store. Returns how many bytes of disk space should be reserved. */
-  lookedAt(disk: DiskLook): number;
+  lookedAt(disk: DiskSpace): number;
 }
 
 /**
@@ -26,7 +25,7 @@ export interface MonitoredStore {
 export class DiskSpaceMonitor {
   private readonly reserve: ReserveFile;
   private readonly startedAt = performance.now();
-  private timer: NodeJS.Timeout | null = null;
+  private timer: NodeJS.Timeout | undefined;
   private readonly stopping = new AbortController();
 
   private constructor(
@@ -44,7 +43,7 @@ export class DiskSpaceMonitor {
 
   stop(): void {
     this.stopping.abort();
-    if (this.timer !== null) clearTimeout(this.timer);
+    clearTimeout(this.timer);
   }
 
   private async poll(): Promise<void> {
@@ -56,9 +55,10 @@ export class DiskSpaceMonitor {
       const space = { freeBytes: disk.freeBytes + held, sizeBytes: disk.sizeBytes };
       if (this.stopping.signal.aborted) return;
       const wanted = this.store.lookedAt(space);
+      const isSettled = performance.now() - this.startedAt >= RESERVE_AFTER_MS;
       if (this.store.room !== 'some') await this.reserve.remove();
       // The reserve takes at most half of the free space, so making it never fills the disk.
-      else if (held < wanted && space.freeBytes > 2 * wanted && this.isSettled) {
+      else if (held < wanted && space.freeBytes > 2 * wanted && isSettled) {
         await this.reserve.grow(wanted, this.stopping.signal);
         next = RESERVE_STEP_MS;
       }
@@ -66,18 +66,8 @@ export class DiskSpaceMonitor {
       // Ignored: the next check may succeed.
     }
     if (this.stopping.signal.aborted) return;
-    this.timer = setTimeout(() => void this.poll(), next);
-    this.timer.unref();
+    this.timer = setTimeout(() => void this.poll(), next).unref();
   }
-
-  private get isSettled(): boolean {
-    return performance.now() - this.startedAt >= RESERVE_AFTER_MS;
-  }
-}
-
-/** Bytes that a node can still write to the disk of a directory. */
-export function freeBytes(directory: string): number {
-  return diskSpaceNow(directory).freeBytes;
 }
 
 /**
@@ -87,12 +77,11 @@ export function freeBytes(directory: string): number {
 export function releaseReserveIfFull(directory: string): void {
   const disk = diskSpaceNow(directory);
   if (disk.freeBytes >= reserveOf(disk.sizeBytes)) return;
-  new ReserveFile(directory).removeNow();
+  rmSync(join(directory, RESERVE_NAME), { force: true });
   for (const folder of [SEARCH_FOLDER, NAMES_FOLDER])
     errorOf(() => rmSync(join(directory, folder), { recursive: true, force: true }));
 }
 
-/** The name of the file that reserves disk space, in a data directory. */
 export const RESERVE_NAME = 'reserve';
 
 /**
@@ -132,23 +121,12 @@ export class ReserveFile {
     // Blocks that differ are not deduplicated. New random bytes would cost more than the write.
     for (let at = 0; at < STEP_BYTES; at += DISK_BLOCK_BYTES) this.step.writeDoubleBE(size + at, at);
     const bytes = this.step.subarray(0, Math.max(0, sizeMax - size));
-    let file: FileHandle | undefined;
-    try {
-      file = await open(this.path, 'a', FILE_MODE);
-      await file.writeFile(bytes);
-      await file.datasync();
-    } finally {
-      await file?.close();
-    }
+    await using file = await open(this.path, 'a', FILE_MODE);
+    await file.writeFile(bytes);
+    await file.datasync();
   }
 
-  /** Removes the file, which frees its space. */
   async remove(): Promise<void> {
     await rm(this.path, { force: true });
-  }
-
-  /** Removes the file synchronously. */
-  removeNow(): void {
-    rmSync(this.path, { force: true });
   }
 }

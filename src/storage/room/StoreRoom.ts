@@ -1,7 +1,7 @@
 import type { Room, Space } from '../LogStore';
 import { STORE_LIMITS, type StoreLimits } from '../StoreLimits';
-
-const MiB = 1024 * 1024;
+import { MiB } from '../../limits/bytes';
+import type { DiskSpace } from './diskSpace';
 
 /**
  * The disk space that a node reserves for work that must go on when the disk is full: elections, trims, and
@@ -35,14 +35,6 @@ const COPY_MARGIN_FILES = 2 * OVERHEAD_FILES;
 
 /** When this fraction of the allowed space is used, `info` reports that the store fills up. */
 export const FILLS_UP_FROM = 0.8;
-
-/** The free and total bytes of a disk, from one measurement. */
-export interface DiskLook {
-  /** The space that the node can still write to, including its reserve. */
-  readonly freeBytes: number;
-  /** The size of the whole file system. */
-  readonly sizeBytes: number;
-}
 
 /** The bytes of disk space to reserve, for a disk or a `storeBytesMax` of this size. */
 export function reserveOf(bytes: number): number {
@@ -82,10 +74,10 @@ export class StoreRoom {
   ) {}
 
   /**
-   * Takes the result of a check of the disk. `takenBytes`: the bytes that the store used then. Returns how
-   * many bytes of disk space should be reserved.
+   * Takes the result of a check of the disk, whose free bytes include the reserve. `takenBytes`: the bytes
+   * that the store used then. Returns how many bytes of disk space should be reserved.
    */
-  update({ freeBytes, sizeBytes }: DiskLook, takenBytes: number, isRemoving = false): number {
+  update({ freeBytes, sizeBytes }: DiskSpace, takenBytes: number, isRemoving = false): number {
     this.wasRemoving = isRemoving;
     this.diskEnd = takenBytes + freeBytes;
     this.trimmedBytes = 0;

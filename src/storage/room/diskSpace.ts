@@ -8,12 +8,10 @@ export interface DiskSpace {
   readonly sizeBytes: number;
 }
 
-/** The space of the disk of a directory. */
 export async function diskSpace(directory: string): Promise<DiskSpace> {
   return spaceOf(await statfs(directory));
 }
 
-/** Reads the space of a directory's disk synchronously. */
 export function diskSpaceNow(directory: string): DiskSpace {
   return spaceOf(statfsSync(directory));
 }

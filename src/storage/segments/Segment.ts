@@ -165,7 +165,6 @@ export class Segment {
     return this.content.hash;
   }
 
-  /** The bytes of all entries. */
   get bytes(): number {
     return this.content.bytes;
   }
@@ -174,7 +173,6 @@ export class Segment {
     return this.content.empties;
   }
 
-  /** The indexes of the orders to erase. */
   get orders(): readonly number[] {
     return this.content.orders ?? [];
   }
@@ -190,12 +188,6 @@ export class Segment {
     this.rewrites++;
   }
 
-  /** The description of the index by key. Only for a closed segment. */
-  get keys(): KeyPagesInfo {
-    return this.content;
-  }
-
-  /** Writes entries after the last one. */
   append(entries: readonly Entry[], file: StoreFile): void {
     const last = entries.at(-1);
     if (last === undefined) return;
@@ -224,7 +216,6 @@ export class Segment {
     return { first, next: blockFirsts[after] ?? last + 1, start, end: blockStarts[after] ?? bytes };
   }
 
-  /** Counts a new entry after the last one. */
   private count(entry: Entry): void {
     const { content } = this;
     const end = content.bytes + LENGTH_BYTES + entry.bytes.length;
@@ -292,7 +283,8 @@ export class SegmentClosing {
 
 /** Consecutive entries of a segment that were read together. The next block reuses the memory. */
 export class EntryBlock {
-  private first = 0;
+  /** The index of the first entry; 0 when nothing is loaded. */
+  firstIndex = 0;
   /** The buffer for blocks, which grows to the size of the largest one. */
   private memory = Buffer.alloc(0);
   /** The current block. Only this class sets the fields. */
@@ -300,14 +292,9 @@ export class EntryBlock {
   /** The offset of each entry's length prefix in the block, and the end of the last entry. */
   bounds: number[] = [];
 
-  /** The index of the first entry; 0 when nothing is loaded. */
-  get firstIndex(): number {
-    return this.first;
-  }
-
   /** The index of the last entry; negative when nothing is loaded. */
   get lastIndex(): number {
-    return this.first + this.bounds.length - 2;
+    return this.firstIndex + this.bounds.length - 2;
   }
 
   /**
@@ -321,24 +308,24 @@ export class EntryBlock {
     this.bytes = this.memory.subarray(0, length);
     if (read(this.bytes) < length) throw new MalformedEntryError('the file ends too early');
     this.bounds = entryBounds(this.bytes);
-    this.first = first;
+    this.firstIndex = first;
   }
 
   clear(): void {
-    this.first = 0;
+    this.firstIndex = 0;
     this.bounds = [];
   }
 
   addNamesTo(names: NameList): void {
-    const { first, bytes, bounds } = this;
+    const { firstIndex, bytes, bounds } = this;
     for (let at = 1; at < bounds.length; at++)
-      names.add(first + at - 1, bytes, (bounds[at - 1] ?? 0) + LENGTH_BYTES, bounds[at]);
+      names.add(firstIndex + at - 1, bytes, (bounds[at - 1] ?? 0) + LENGTH_BYTES, bounds[at]);
   }
 
   /** A copy of an entry's bytes; undefined when the entry is after the block. */
   bytesAt(index: number): Buffer | undefined {
-    const start = this.bounds[index - this.first];
-    const end = this.bounds[index - this.first + 1];
+    const start = this.bounds[index - this.firstIndex];
+    const end = this.bounds[index - this.firstIndex + 1];
     if (start === undefined || end === undefined) return undefined;
     return Buffer.from(this.bytes.subarray(start + LENGTH_BYTES, end));
   }
@@ -354,5 +341,4 @@ export interface StoredExtent {
   readonly bytes: number;
 }
 
-/** The extent of a store without entries. */
 export const NOTHING_STORED: StoredExtent = { index: 0, first: 1, bytes: 0 };

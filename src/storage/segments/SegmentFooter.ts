@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { HASH_BYTES } from '../../entry/LogPoint';
 import { ERASURE_RELEASE, PAIRS_RELEASE, readProven, TRANSACTIONS_RELEASE } from '../laterVersion';
@@ -41,7 +41,6 @@ const footerSchema = z.strictObject({
   needs: z.literal([PAIRS_RELEASE, TRANSACTIONS_RELEASE, ERASURE_RELEASE]).optional(),
 });
 
-/** The footer of a closed segment, which describes its entries. */
 export type SegmentFooter = Readonly<z.infer<typeof footerSchema>>;
 
 /**
@@ -52,13 +51,12 @@ const MAGIC = Buffer.from('mokkaSEG');
 const LENGTH_AT = HASH_BYTES;
 const MAGIC_AT = LENGTH_AT + 4;
 
-/** Length of the trailer, bytes. */
 export const TRAILER_BYTES = MAGIC_AT + MAGIC.length;
 
 export function encodeFooter(footer: SegmentFooter): Buffer {
   const json = Buffer.from(JSON.stringify(footer));
   const trailer = Buffer.alloc(TRAILER_BYTES);
-  trailer.set(hashOf(json));
+  trailer.set(hash('sha256', json, 'buffer'));
   trailer.writeUInt32BE(json.length, LENGTH_AT);
   trailer.set(MAGIC, MAGIC_AT);
   return Buffer.concat([json, trailer]);
@@ -76,10 +74,6 @@ export function footerBytes(trailer: Buffer): number | null {
  * @throws StartError DATA_FOREIGN
  */
 export function decodeFooter(path: string, json: Buffer, trailer: Buffer): SegmentFooter | null {
-  if (!hashOf(json).equals(trailer.subarray(0, LENGTH_AT))) return null;
+  if (!hash('sha256', json, 'buffer').equals(trailer.subarray(0, LENGTH_AT))) return null;
   return readProven(path, footerSchema, json.toString());
-}
-
-function hashOf(json: Buffer): Buffer {
-  return createHash('sha256').update(json).digest();
 }

@@ -26,27 +26,7 @@ export class SegmentKeys {
   private readonly hashes = new Map<string, KeyHash>();
   private kept: { readonly segment: Segment; readonly page: number; readonly bytes: Buffer } | null = null;
 
-  /** @param damagedAs makes the errors that are thrown */
   constructor(private readonly damagedAs: DamagedAs = damagedSegment) {}
-
-  /**
-   * The last entry of a segment below an index whose key has the same hash as this key; 0 when there is none.
-   *
-   * @throws StartError DATA_DAMAGED
-   */
-  lastBelow(segment: Segment, file: ReadableFile, key: Buffer, below: number): number {
-    return this.around(segment, file, key, below)[0];
-  }
-
-  /**
-   * The first entry of a segment from an index on whose key has the same hash as this key; 0 when there is
-   * none.
-   *
-   * @throws StartError DATA_DAMAGED
-   */
-  firstFrom(segment: Segment, file: ReadableFile, key: Buffer, from: number): number {
-    return this.around(segment, file, key, from)[1];
-  }
 
   /**
    * Checks that an index by key matches the segment's entries.
@@ -55,7 +35,7 @@ export class SegmentKeys {
    * @throws StartError DATA_DAMAGED
    */
   check(segment: Segment, file: ReadableFile, bytesAt: (index: number) => Buffer | undefined): void {
-    const { first, last, keys } = segment;
+    const { first, last, footer: keys } = segment;
     const hash = this.hashOf(keys.keySeed);
     const hashes = Int32Array.from({ length: last - first + 1 }, (_, ordinal) => {
       const bytes = bytesAt(first + ordinal);
@@ -63,18 +43,22 @@ export class SegmentKeys {
       return isLog ? hash.of(bytes, KEY_AT, keyEnd(bytes)) : NO_KEY;
     });
     const made = new KeyPagesWriter(hashes, keys.keySeed).end().bytes;
-    for (const page of keys.keyFirsts.keys()) {
+    const matches = (page: number): boolean => {
       const { start, length } = keyPageRange(keys, page);
-      if (!this.read(segment, file, page).equals(made.subarray(start, start + length)))
-        throw this.damagedAs(file.path, 'is damaged: its index by key does not match its entries');
-    }
-    if (made.length !== keyPagesBytes(keys.keyCount))
+      return this.read(segment, file, page).equals(made.subarray(start, start + length));
+    };
+    if (!keys.keyFirsts.keys().every(matches) || made.length !== keyPagesBytes(keys.keyCount))
       throw this.damagedAs(file.path, 'is damaged: its index by key does not match its entries');
   }
 
-  /** The results of {@link lastBelow} and {@link firstFrom}. Both come from the same page. */
-  private around(segment: Segment, file: ReadableFile, key: Buffer, index: number): [number, number] {
-    const { first, keys } = segment;
+  /**
+   * Of a segment's entries whose keys have the same hash as this key: the last one below an index, and the
+   * first one from it on. Each is 0 when there is none. Both come from the same page.
+   *
+   * @throws StartError DATA_DAMAGED
+   */
+  around(segment: Segment, file: ReadableFile, key: Buffer, index: number): [number, number] {
+    const { first, footer: keys } = segment;
     const hash = this.hashOf(keys.keySeed).of(key, 0, key.length);
     const bound = pairOf(hash, index - first);
     const page = keyPageOf(keys, bound);
@@ -95,10 +79,10 @@ export class SegmentKeys {
 
   private read(segment: Segment, file: ReadableFile, page: number): Buffer {
     if (this.kept?.segment === segment && this.kept.page === page) return this.kept.bytes;
-    const { start, length } = keyPageRange(segment.keys, page);
+    const { start, length } = keyPageRange(segment.footer, page);
     const bytes = Buffer.allocUnsafeSlow(length);
     const at = segment.bytes + start;
-    if (file.read(bytes, at) < length || !isKeyPageWhole(segment.keys, page, bytes))
+    if (file.read(bytes, at) < length || !isKeyPageWhole(segment.footer, page, bytes))
       throw this.damagedAs(file.path, `is damaged at byte ${at}: a page of its index by key is altered`);
     this.kept = { segment, page, bytes };
     return bytes;

@@ -21,10 +21,9 @@ import type { LogPart } from '../LogStore';
 import type { StoreDisk, StoreFile } from '../StoreDisk';
 import { RECEIPTS_MAX, SEGMENT_FILES_OPEN_MAX, type StoreLimits } from '../StoreLimits';
 import { SegmentKeys } from './SegmentKeys';
-import { type NameList } from '../NameList';
+import type { NameList } from '../NameList';
 import type { SegmentFooter } from './SegmentFooter';
 
-/** The folder of the segments in a data directory. */
 export const SEGMENTS_FOLDER = 'log';
 
 /** The part of an index by key that is made in one step without appends: a ms of work at most. */
@@ -32,11 +31,16 @@ const CLOSING_STEP_PART = 1 / 32;
 
 /**
  * The committed entries of the Raft log, in files. Data are only written at the end of the last file. They
- * can be read at once, but count as stored only after a sync: see {@link StoredExtent}.
+ * can be read at once, but count as stored only after a sync: see {@link StoredExtent}. Only this class
+ * sets its fields, except `onClosed`.
  */
 export class Segments {
-  private readonly list: Segment[] = [];
-  private sum = 0;
+  /** All segments that are not trimmed, the oldest first. */
+  readonly all: Segment[] = [];
+  /** The disk space of all segments in bytes, not counting their footers. */
+  bytes = 0;
+  /** Bytes of entries written since the last sync was requested. */
+  unsyncedBytes = 0;
   /**
    * The keys of all entries that no closed segment has. The store adds those of entries that are not in
    * segments yet.
@@ -50,7 +54,6 @@ export class Segments {
   private readonly files = new Map<string, StoreFile>();
   /** Segments with data that are not synced yet. */
   private readonly unsynced = new Set<Segment>();
-  private unsyncedSum = 0;
   private namesChanged = false;
   /**
    * The unfinished work on the index and footer of a full segment. That segment is the last one or the one
@@ -61,10 +64,11 @@ export class Segments {
   private constructor(
     private readonly disk: StoreDisk,
     private readonly limits: StoreLimits,
-    private extent: StoredExtent,
-    private readonly trimmed: TrimmedSegments,
+    /** The part of the segments that is known to be on disk. */
+    public stored: StoredExtent,
+    readonly trimmed: TrimmedSegments,
   ) {
-    this.recentKeys = new RecentKeys(extent.first, KeyHash.draw());
+    this.recentKeys = new RecentKeys(stored.first, KeyHash.draw());
   }
 
   /**
@@ -84,7 +88,7 @@ export class Segments {
     const segments = new Segments(disk, limits, extent, new TrimmedSegments(disk, archive));
     try {
       segments.readAll(floor);
-      for (const { bytes } of segments.list) segments.sum += bytes;
+      for (const { bytes } of segments.all) segments.bytes += bytes;
       return segments;
     } catch (error) {
       segments.close();
@@ -92,39 +96,23 @@ export class Segments {
     }
   }
 
-  /** The part of the segments that is known to be on disk. */
-  get stored(): StoredExtent {
-    return this.extent;
-  }
-
   /** The index of the first entry. If there is none, the index that it will have. */
   get firstIndex(): number {
-    return this.list[0]?.first ?? this.extent.first;
-  }
-
-  /** The disk space of all segments in bytes, not counting their footers. */
-  get bytes(): number {
-    return this.sum;
+    return this.all[0]?.first ?? this.stored.first;
   }
 
   /** The index of the last written entry. */
   get lastIndex(): number {
-    return this.list.at(-1)?.last ?? this.extent.index;
-  }
-
-  /** All segments that are not trimmed, the oldest first. */
-  get all(): readonly Segment[] {
-    return this.list;
+    return this.all.at(-1)?.last ?? this.stored.index;
   }
 
   /** The segments that have their footers. */
   get closed(): readonly Segment[] {
-    return this.list.filter(({ first }) => first < this.recentKeys.first);
+    return this.all.filter(({ first }) => first < this.recentKeys.first);
   }
 
-  /** Indexes of the entries that are not logs, ascending. */
   empties(): number[] {
-    return this.list.flatMap(({ empties }) => empties);
+    return this.all.flatMap(({ empties }) => empties);
   }
 
   /**
@@ -142,8 +130,8 @@ export class Segments {
       const before = segment.bytes;
       segment.append(rest.slice(0, taken), this.fileOf(segment.name));
       const written = segment.bytes - before;
-      this.sum += written;
-      this.unsyncedSum += written;
+      this.bytes += written;
+      this.unsyncedBytes += written;
       this.unsynced.add(segment);
       rest = rest.slice(taken);
       if (this.closing?.step((CLOSING_PACE * written) / SEGMENT_BYTES) === true) this.endClosing();
@@ -156,8 +144,8 @@ export class Segments {
    * pairs, so that their trim can remove it. Entries must be appended next.
    */
   closeOnlySegment(): void {
-    const [only] = this.list;
-    if (only === undefined || this.list.length > 1) return;
+    const [only] = this.all;
+    if (only === undefined || this.all.length > 1) return;
     if (only.last < only.first || only.bytes >= this.limits.SEGMENT_BYTES) return;
     this.beginClosing(only);
     this.endClosing();
@@ -166,7 +154,7 @@ export class Segments {
 
   /** Lets a segment take no more entries. {@link stepClosing} then gives it its footer. */
   closeEarly(segment: Segment): void {
-    if (segment !== this.list.at(-1)) return;
+    if (segment !== this.all.at(-1)) return;
     if (segment.bytes < this.limits.SEGMENT_BYTES) this.beginClosing(segment);
     this.beginSegment();
   }
@@ -188,7 +176,7 @@ export class Segments {
     // Windows replaces no open file.
     this.closeFile(segment.name);
     this.disk.rename(name, pathOf(segment.name));
-    this.sum += footer.bytes - segment.bytes;
+    this.bytes += footer.bytes - segment.bytes;
     segment.replaced(footer);
     this.block.clear();
   }
@@ -207,7 +195,7 @@ export class Segments {
    */
   removeFound(floorIndex: number): void {
     for (const { name, bytes } of this.takeBelow(floorIndex)) {
-      this.sum -= bytes;
+      this.bytes -= bytes;
       this.closeFile(name);
       this.trimmed.found(pathOf(name));
     }
@@ -215,10 +203,10 @@ export class Segments {
 
   private takeBelow(floorIndex: number): Segment[] {
     const count = countLeading(
-      this.list,
-      ({ first, last }) => first < this.extent.first && last <= floorIndex,
+      this.all,
+      ({ first, last }) => first < this.stored.first && last <= floorIndex,
     );
-    return this.list.splice(0, count);
+    return this.all.splice(0, count);
   }
 
   /** The last index of the segments that {@link trimTo} would trim; 0 when there are none. */
@@ -228,9 +216,9 @@ export class Segments {
 
   /** The segments that {@link trimTo} may trim. */
   trimmable(): readonly LogPart[] {
-    return this.list.slice(
+    return this.all.slice(
       0,
-      countLeading(this.list, ({ first }) => first < this.extent.first),
+      countLeading(this.all, ({ first }) => first < this.stored.first),
     );
   }
 
@@ -239,11 +227,11 @@ export class Segments {
    * before that is recorded on disk: segments for an archive are closed and synced first.
    */
   beginAt(floorIndex: number): void {
-    if (this.isArchived) this.closeAll();
+    if (this.trimmed.isArchived) this.closeAll();
     this.closing = null;
-    this.markTrimmed(this.list.splice(0));
+    this.markTrimmed(this.all.splice(0));
     this.unsynced.clear();
-    this.extent = { index: floorIndex, first: floorIndex + 1, bytes: 0 };
+    this.stored = { index: floorIndex, first: floorIndex + 1, bytes: 0 };
     this.recentKeys.beginAt(floorIndex);
   }
 
@@ -256,33 +244,6 @@ export class Segments {
   removeTrimmed(identity: string | null, done: (error: Error | null) => void): void {
     const leaving = (path: string): void => this.closeFile(basename(path));
     this.trimmed.removeLater(identity, leaving, done);
-  }
-
-  /**
-   * Whether trimmed files are waiting to be removed or archived, and no problem of the archive blocks them.
-   */
-  get isRemoving(): boolean {
-    return this.trimmed.isRemoving;
-  }
-
-  /** Whether trimmed files are still in the store. */
-  get hasTrimmedFiles(): boolean {
-    return !this.trimmed.isEmpty;
-  }
-
-  /** Whether trimmed files are archived. */
-  get isArchived(): boolean {
-    return this.trimmed.isArchived;
-  }
-
-  /** Why a trimmed file could not be archived; null when there is no problem. */
-  get archiveProblem(): string | null {
-    return this.trimmed.problem;
-  }
-
-  /** Bytes of entries written since the last sync was requested. */
-  get unsyncedBytes(): number {
-    return this.unsyncedSum;
   }
 
   /** Whether something was written since the last {@link syncLater}. */
@@ -299,7 +260,7 @@ export class Segments {
     const segments = [...this.unsynced];
     const { namesChanged } = this;
     this.unsynced.clear();
-    this.unsyncedSum = 0;
+    this.unsyncedBytes = 0;
     this.namesChanged = false;
     let left = segments.length + (namesChanged ? 1 : 0);
     const ended = (error: Error | null): void => {
@@ -309,7 +270,7 @@ export class Segments {
         left = 0;
         done(error);
       } else if (left === 0) {
-        if (extent.index > this.extent.index || extent.first > this.extent.first) this.extent = extent;
+        if (extent.index > this.stored.index || extent.first > this.stored.first) this.stored = extent;
         done(null);
       }
     };
@@ -323,12 +284,12 @@ export class Segments {
     this.endClosing();
     const extent = this.writtenExtent();
     // Earlier segments, with their footers, were synced before the extent moved past them.
-    for (const { first, name } of this.list) if (first >= this.extent.first) this.fileOf(name).sync();
+    for (const { first, name } of this.all) if (first >= this.stored.first) this.fileOf(name).sync();
     this.disk.syncNames(SEGMENTS_FOLDER);
     this.unsynced.clear();
-    this.unsyncedSum = 0;
+    this.unsyncedBytes = 0;
     this.namesChanged = false;
-    this.extent = extent;
+    this.stored = extent;
   }
 
   /** The bytes of the entry at an index; undefined when it is not here. @throws StartError DATA_DAMAGED */
@@ -393,7 +354,7 @@ export class Segments {
   lastOfKey(key: Buffer, below: number): { readonly index: number; readonly searchedTo: number } {
     const segment = this.segmentOf(below - 1);
     if (segment === undefined) return { index: 0, searchedTo: 1 };
-    const index = this.closedKeys.lastBelow(segment, this.fileOf(segment.name), key, below);
+    const index = this.closedKeys.around(segment, this.fileOf(segment.name), key, below)[0];
     return { index, searchedTo: segment.first };
   }
 
@@ -409,7 +370,7 @@ export class Segments {
     const { first, end } = recentKeys;
     const segment = from < first ? this.segmentOf(from) : undefined;
     if (segment === undefined) return { index: recentKeys.firstFrom(key, from), searchedTo: end };
-    const index = this.closedKeys.firstFrom(segment, this.fileOf(segment.name), key, from);
+    const index = this.closedKeys.around(segment, this.fileOf(segment.name), key, from)[1];
     return { index, searchedTo: segment.last + 1 };
   }
 
@@ -438,7 +399,7 @@ export class Segments {
   }
 
   private readAll(floor: LogPoint): void {
-    const { disk, extent, limits } = this;
+    const { disk, stored: extent, limits } = this;
     // Ignores files with other names, such as a copy that a person made.
     const names = disk
       .names(SEGMENTS_FOLDER)
@@ -453,14 +414,13 @@ export class Segments {
     let next = Math.min(extent.first, floor.index + 1);
     for (const name of closed) {
       const segment = Segment.readClosed(name, this.fileOf(name), limits.BLOCK_BYTES);
-      if (this.list.length === 0) next = Math.min(next, segment.first);
+      if (this.all.length === 0) next = Math.min(next, segment.first);
       if (segment.first !== next) break;
-      this.list.push(segment);
+      this.all.push(segment);
       next = segment.last + 1;
     }
     if (next !== extent.first) {
-      if (this.list.length > 0 || next === 1)
-        throw damagedSegment(this.path(segmentName(next)), 'is missing');
+      if (this.all.length > 0 || next === 1) throw damagedSegment(this.path(segmentName(next)), 'is missing');
       // The first segment of a trimmed log may begin before the floor, so the first missing entry is not
       // known.
       const there = closed[0] ?? last;
@@ -473,7 +433,7 @@ export class Segments {
     this.readTrimmed(trimmed);
     if (extent.index >= extent.first || names.includes(last)) this.openLast(names.includes(last), floor);
     // The last segment was closed early, and its empty successor is gone.
-    else if (this.list.length > 0) this.beginSegment();
+    else if (this.all.length > 0) this.beginSegment();
   }
 
   /**
@@ -481,12 +441,12 @@ export class Segments {
    * wrote the receipts of their entries. {@link trimTo} trims them again.
    */
   private readTrimmed(names: readonly string[]): void {
-    const oldest = this.extent.index - (this.limits.RECEIPTS_MAX ?? RECEIPTS_MAX);
+    const oldest = this.stored.index - (this.limits.RECEIPTS_MAX ?? RECEIPTS_MAX);
     let next = this.firstIndex;
-    for (const name of [...names].reverse()) {
+    for (const name of names.toReversed()) {
       const segment = next > oldest ? this.readIfWhole(name) : null;
       if (segment?.last === next - 1) {
-        this.list.unshift(segment);
+        this.all.unshift(segment);
         next = segment.first;
       } else {
         next = 0;
@@ -507,7 +467,7 @@ export class Segments {
 
   /** The segment with this index, or the last one before it. */
   segmentOf(index: number): Segment | undefined {
-    return this.list[countLeading(this.list, ({ first }) => first <= index) - 1];
+    return this.all[countLeading(this.all, ({ first }) => first <= index) - 1];
   }
 
   private load(segment: Segment, { first, start, end }: BlockLocation): void {
@@ -525,19 +485,19 @@ export class Segments {
   }
 
   private openLast(isThere: boolean, floor: LogPoint): void {
-    const { first, bytes } = this.extent;
+    const { first, bytes } = this.stored;
     const name = segmentName(first);
     if (!isThere) throw damagedSegment(this.path(name), 'is missing');
     const file = this.fileOf(name);
     const previous = first === floor.index + 1 ? floor : this.lastClosed(first - 1);
-    const segment = Segment.readOpen(this.extent, previous, file, this.recentKeys, this.limits.BLOCK_BYTES);
-    if (segment.last !== this.extent.index)
+    const segment = Segment.readOpen(this.stored, previous, file, this.recentKeys, this.limits.BLOCK_BYTES);
+    if (segment.last !== this.stored.index)
       throw damagedSegment(
         file.path,
-        `ends at position ${segment.last}, but should end at ${this.extent.index}`,
+        `ends at position ${segment.last}, but should end at ${this.stored.index}`,
       );
     file.truncate(bytes);
-    this.list.push(segment);
+    this.all.push(segment);
     this.unsynced.add(segment);
     this.namesChanged = true;
     if (bytes >= this.limits.SEGMENT_BYTES) this.beginClosing(segment);
@@ -573,10 +533,10 @@ export class Segments {
 
   /** Closes and syncs all segments. Nothing may be appended afterwards. */
   private closeAll(): void {
-    const last = this.list.at(-1);
+    const last = this.all.at(-1);
     if (last === undefined) return;
     if (last.last < last.first) {
-      this.list.pop();
+      this.all.pop();
       this.closeFile(last.name);
       this.disk.remove(pathOf(last.name));
     } else if (last.bytes < this.limits.SEGMENT_BYTES) this.beginClosing(last);
@@ -585,7 +545,7 @@ export class Segments {
 
   private markTrimmed(segments: readonly Segment[]): void {
     for (const { name, bytes } of segments) {
-      this.sum -= bytes;
+      this.bytes -= bytes;
       this.trimmed.add(pathOf(name));
     }
   }
@@ -597,7 +557,7 @@ export class Segments {
 
   /** The last segment. If that is full, a new one. */
   private openSegment(): Segment {
-    const last = this.list.at(-1);
+    const last = this.all.at(-1);
     return last !== undefined && last.bytes < this.limits.SEGMENT_BYTES ? last : this.beginSegment();
   }
 
@@ -605,15 +565,15 @@ export class Segments {
     const segment = Segment.begin(this.lastIndex + 1, this.limits.BLOCK_BYTES);
     this.keepOpen(segment.name, this.disk.create(pathOf(segment.name)));
     this.namesChanged = true;
-    this.list.push(segment);
+    this.all.push(segment);
     return segment;
   }
 
   private writtenExtent(): StoredExtent {
     // A segment counts as stored only if all earlier ones have their footers. So the extent ends at a segment
     // that is still being closed.
-    const last = this.closing?.segment ?? this.list.at(-1);
-    return last === undefined ? this.extent : { index: last.last, first: last.first, bytes: last.bytes };
+    const last = this.closing?.segment ?? this.all.at(-1);
+    return last === undefined ? this.stored : { index: last.last, first: last.first, bytes: last.bytes };
   }
 
   private fileOf(name: string): StoreFile {

@@ -38,7 +38,6 @@ export class TrimmedSegments {
     private readonly archive: SegmentArchive | null,
   ) {}
 
-  /** Whether trimmed files are archived. */
   get isArchived(): boolean {
     return this.archive !== null;
   }

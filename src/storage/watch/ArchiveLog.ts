@@ -1,6 +1,5 @@
 import type { LogStore } from '../LogStore';
 
-/** The node's logger. */
 interface Records {
   warn(fields: object, message: string): void;
   info(fields: object, message: string): void;

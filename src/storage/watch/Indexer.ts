@@ -22,7 +22,6 @@ export const STEADY_PAUSE_MS_MAX = 2;
 /** The pause after two builds in a row have failed, ms. */
 export const RETRY_MS = 60_000;
 
-/** The node whose store is indexed. */
 export interface IndexedNode {
   readonly store: LogStore;
   readonly logger: { warn(fields: object, message: string): void };

@@ -5,7 +5,6 @@ const SLOW_DISK_LOG_MS = 60_000;
 
 /** A write that took too long for the configured timeouts. Times are in ms. */
 export interface SlowDisk {
-  /** The data directory. */
   readonly place: string;
   readonly writeMs: number;
   readonly heartbeat: number;

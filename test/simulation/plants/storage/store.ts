@@ -73,7 +73,7 @@ export const extentBeforeSync: Plant = {
   story: 'The journal says how far the segments count before they are synced so far.',
   onStore(store) {
     atSync(store, (segments) => {
-      segments['extent'] = segments['writtenExtent']();
+      segments.stored = segments['writtenExtent']();
     });
   },
 };

@@ -19,9 +19,7 @@ export class FiledStore extends MemoryLogStore {
   override readonly keepsRuns = true;
   override readonly pairs = {
     keepRoom: (bytes: number) => void (this.keptRoom = bytes),
-    checkpoint: new CheckpointFile(this.disk, {
-      hasRoomFor: () => this.room === 'some',
-    }),
+    checkpoint: new CheckpointFile(this.disk, () => this.room === 'some'),
   };
 
   override trimmable() {

@@ -15,7 +15,7 @@ const pieces = (text: string) => [Buffer.from(text)].values();
 function writing() {
   const disk = new CrashingDisk();
   disk.afterTurn = disk.onLater;
-  const file = new CheckpointFile(disk, { hasRoomFor: () => true });
+  const file = new CheckpointFile(disk, () => true);
   file.write(pieces('old'), 3);
   disk.endLater();
   file.write(pieces('new'), 3);
@@ -63,7 +63,7 @@ test('a file that is longer than any checkpoint is removed unread', () => {
   writeFileSync(path, '');
   truncateSync(path, 768 * 2 ** 20 + 1);
   const allocations = jest.spyOn(Buffer, 'alloc');
-  const content = new CheckpointFile(new DirectoryDisk(folder), { hasRoomFor: () => true }).read();
+  const content = new CheckpointFile(new DirectoryDisk(folder), () => true).read();
   expect([content, existsSync(path), allocations.mock.calls]).toEqual([null, false, []]);
   allocations.mockRestore();
 });

@@ -8,9 +8,9 @@ import {
   ReserveFile,
 } from '../../../../src/storage/room/DiskSpaceMonitor';
 import { RESERVE_AFTER_MS } from '../../../../src/storage/StoreLimits';
-import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
 import { until } from '../../../support/until';
 import { temporaryFolder } from '../../../support/temporaryFolder';
+import type { DiskSpace } from '../../../../src/storage/room/diskSpace';
 
 const MiB = 1024 * 1024;
 const WITHIN_MS = 60_000;
@@ -26,11 +26,11 @@ beforeEach(() => {
 /** A store that wants a reserve of so many bytes. */
 class FakeStore {
   room: Room = 'some';
-  readonly checks: DiskLook[] = [];
+  readonly checks: DiskSpace[] = [];
 
   constructor(private readonly wanted: number) {}
 
-  lookedAt(disk: DiskLook): number {
+  lookedAt(disk: DiskSpace): number {
     this.checks.push(disk);
     return this.wanted;
   }

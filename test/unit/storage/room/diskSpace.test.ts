@@ -1,9 +1,9 @@
 import fs from 'node:fs';
 import promises from 'node:fs/promises';
 import { diskUse } from '../../../../src/metrics/NodeMetrics';
-import { freeBytes, DiskSpaceMonitor } from '../../../../src/storage/room/DiskSpaceMonitor';
-import type { DiskLook } from '../../../../src/storage/room/StoreRoom';
+import { DiskSpaceMonitor } from '../../../../src/storage/room/DiskSpaceMonitor';
 import { temporaryFolder } from '../../../support/temporaryFolder';
+import { type DiskSpace, diskSpaceNow } from '../../../../src/storage/room/diskSpace';
 
 const MiB = 1024 * 1024;
 
@@ -25,7 +25,7 @@ function pretend(fields: { bsize: number; frsize: number }): void {
 test('the store, the conversion and the metrics count blocks by frsize, and not by bsize', async () => {
   const bytes = 512;
   pretend({ bsize: MiB, frsize: bytes });
-  const space = await new Promise<DiskLook>((resolve) => {
+  const space = await new Promise<DiskSpace>((resolve) => {
     const monitor = DiskSpaceMonitor.start(directory, {
       room: 'some',
       lookedAt: (disk) => {
@@ -36,6 +36,6 @@ test('the store, the conversion and the metrics count blocks by frsize, and not 
     });
   });
   expect(space).toEqual({ freeBytes: 10 * bytes, sizeBytes: 1000 * bytes });
-  expect(freeBytes(directory)).toBe(10 * bytes);
+  expect(diskSpaceNow(directory).freeBytes).toBe(10 * bytes);
   expect((await diskUse(directory)).freeBytes).toBe(10 * bytes);
 });
