@@ -623,10 +623,10 @@ export type MemberChange =
   | { readonly type: 'replace'; readonly node: number; readonly address: string };
 
 /** A member of the cluster, with its role in votes and commits. */
-export interface ClusterMember extends MemberProgram {
-  /** The member's number in the cluster: its setting INDEX. */
-  readonly node: number;
-  readonly address: string;
+export interface ClusterMember extends Pick<
+  MemberStatus,
+  'node' | 'address' | 'reachable' | 'behind' | 'loadsPairs' | 'version'
+> {
   /**
    * - `voter`: votes, and counts towards a commit.
    * - `learner`: receives the log, and becomes a voter when it has caught up.
@@ -637,12 +637,6 @@ export interface ClusterMember extends MemberProgram {
   readonly replaces: number | null;
   /** Whether the member is the leader. */
   readonly leads: boolean;
-  /** Whether the answering node has a link to the member; true for the node itself. */
-  readonly reachable: boolean;
-  /** How many entries the member lacks of the leader's log; null while no leader answers. */
-  readonly behind: number | null;
-  /** True while the member loads its pairs after its start, and so is not ready; else absent. */
-  readonly loadsPairs?: boolean;
 }
 
 /** The members of a cluster, and what a current cluster.json says of them. */

@@ -23,7 +23,7 @@ import { indexersOf } from '../storage/watch/Indexer';
 import { PROTOCOL_VERSION } from '../transport/hello';
 import { Handover } from './changes/Handover';
 import { changedOf, JoinedMembers } from './changes/JoinedMembers';
-import { LeaderOfMembers, MemberChanges } from './changes/MemberChanges';
+import { leaderOfMembers, MemberChanges } from './changes/MemberChanges';
 import { MemberRequests } from './changes/MemberRequests';
 import { limitsFor, type LogLimits, type NodeContext } from './context';
 import { Flusher } from './Flusher';
@@ -149,7 +149,9 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     const wallClock = Date;
     const limits = limitsFor(settings.heartbeat, given);
     const context: NodeContext = { clock, outbox, limits, flushes };
-    this.joined = JoinedMembers.of({ ...settings, changed }, this, this.electorate);
+    const self = { address: settings.address, publicKey: this.publicKey };
+    const { nodeApi, nodes, electorate: members } = this;
+    this.joined = new JoinedMembers({ nodeApi, nodes, self, members, listed: settings.members, changed });
     this.index = this.joined.numberOf(this.publicKey);
     this.knownIdentity = settings.store.identity;
     this.clusterLevel = this.newLevel();
@@ -598,7 +600,7 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
 
   private newMemberRequests(context: NodeContext): MemberRequests {
     const { electorate: members, replicatedLog: log, joined, gate } = this;
-    const leader = new LeaderOfMembers({
+    const leader = leaderOfMembers({
       members,
       log,
       joined,

@@ -40,7 +40,6 @@ export interface HandoverParts {
   readonly flush: () => void;
 }
 
-/** A handover that has begun. */
 class Attempt {
   readonly ended = Promise.withResolvers<void>();
   /** No request to take over is sent before this time. */

@@ -5,14 +5,7 @@ import { StartError } from '../../shared/errors';
 import type { MemberRegister, RegisteredMember } from '../../storage/MemberRegister';
 import { keyOf, endpointOf } from '../../config/members/Member';
 import type { Members } from '../members/Members';
-import type { MemberNumbers, PresentMembers } from '../status/NodeView';
-
-/** The settings of a node that name its cluster: see ReplicatedMokkaSettings. */
-export interface MemberSettings {
-  readonly address: string;
-  readonly members: readonly string[];
-  readonly changed?: ChangedCluster | null | undefined;
-}
+import type { PresentMembers } from '../status/NodeView';
 
 interface JoinedMembersParts {
   readonly nodeApi: Pick<NodeApi, 'join' | 'leave'>;
@@ -22,7 +15,6 @@ interface JoinedMembersParts {
   readonly members: Members;
   /** The addresses in `members` of ReplicatedMokkaSettings. */
   readonly listed: readonly string[];
-  readonly listedNumbers: MemberNumbers;
   readonly changed: ChangedCluster | null;
 }
 
@@ -35,6 +27,7 @@ interface JoinedMembersParts {
  * member is dropped at once.
  */
 export class JoinedMembers implements PresentMembers {
+  private readonly listedKeys: readonly string[];
   private readonly join: NodeApi['join'];
   /** The last two versions of the register that {@link follow} has applied, the latest first. */
   private followed: readonly MemberRegister[] = [];
@@ -43,27 +36,10 @@ export class JoinedMembers implements PresentMembers {
   /** The `tcp://host:port` at which this node last reached each member. */
   private readonly reachedAt = new Map<string, string | undefined>();
 
-  /**
-   * @param node Mokka
-   * @throws StartError BAD_CONFIG, as {@link listedMembers}
-   */
-  static of(
-    settings: MemberSettings,
-    {
-      publicKey,
-      nodes,
-      nodeApi,
-    }: Pick<JoinedMembersParts, 'nodeApi' | 'nodes'> & { readonly publicKey: string },
-    members: Members,
-  ): JoinedMembers {
-    const { members: listed, address, changed = null } = settings;
-    const listedNumbers = listedMembers(listed, address, changed?.numbers);
-    const self = { address, publicKey };
-    return new JoinedMembers({ nodeApi, nodes, self, members, listed, listedNumbers, changed });
-  }
-
-  private constructor(private readonly parts: JoinedMembersParts) {
-    const { nodeApi, listed } = parts;
+  /** @throws StartError BAD_CONFIG, as {@link memberKeys} */
+  constructor(private readonly parts: JoinedMembersParts) {
+    const { nodeApi, listed, self } = parts;
+    this.listedKeys = memberKeys(listed, self.address);
     this.join = nodeApi.join.bind(nodeApi);
     // Mokka itself would accept a peer that the settings do not list, and which therefore has no number.
     nodeApi.join = (address) => {
@@ -82,29 +58,33 @@ export class JoinedMembers implements PresentMembers {
 
   /** Public keys of the members, in the order of their numbers. */
   get keys(): readonly string[] {
-    const { members, listedNumbers } = this.parts;
-    const { register } = members;
-    if (register === null) return listedNumbers.keys;
+    const { register } = this.parts.members;
+    if (register === null) return this.listedKeys;
     return [...register.members].sort((a, b) => a.number - b.number).map(keyOf);
   }
 
   /** The number of a member, or of a former one. */
   numberOf(publicKey: string): number {
-    const { members, listedNumbers } = this.parts;
-    return members.find(publicKey)?.number ?? listedNumbers.numberOf(publicKey);
+    return this.parts.members.find(publicKey)?.number ?? this.listedNumberOf(publicKey);
+  }
+
+  /** A member's number by the settings: its position, unless they give numbers; -1 if they lack it. */
+  private listedNumberOf(publicKey: string): number {
+    const position = this.listedKeys.indexOf(publicKey);
+    const numbers = this.parts.changed?.numbers;
+    return numbers === undefined ? position : (numbers[position] ?? -1);
   }
 
   /** The members before their first change. */
   get founders(): Pick<MemberRegister, 'members' | 'nextNumber'> {
-    const { listedNumbers, nodes, self } = this.parts;
-    const { keys } = listedNumbers;
-    const members = keys.map((publicKey): RegisteredMember => ({
-      number: listedNumbers.numberOf(publicKey),
+    const { nodes, self } = this.parts;
+    const members = this.listedKeys.map((publicKey): RegisteredMember => ({
+      number: this.listedNumberOf(publicKey),
       address:
         publicKey === self.publicKey ? self.address : `${nodes.get(publicKey)?.address ?? ''}/${publicKey}`,
       role: 'voter',
     }));
-    return { members, nextNumber: keys.length };
+    return { members, nextNumber: members.length };
   }
 
   /** This node's link to a member is up. */
@@ -140,8 +120,7 @@ export class JoinedMembers implements PresentMembers {
    * are removed.
    */
   get clusterName(): ClusterName {
-    const { changed, listedNumbers } = this.parts;
-    return changed?.founders ?? clusterNameOf(listedNumbers.keys);
+    return this.parts.changed?.founders ?? clusterNameOf(this.listedKeys);
   }
 
   /** Makes Mokka's peers those of the register. */
@@ -223,21 +202,6 @@ export function memberKeys(members: readonly string[], self: string): string[] {
   if (twice !== undefined)
     throw new StartError('BAD_CONFIG', `members must list each member once: ${twice} appears twice`);
   return keys;
-}
-
-/**
- * The members as a node's settings list them, this node among them. A member's number is its position, unless
- * numbers are given.
- *
- * @throws StartError BAD_CONFIG, as {@link memberKeys}
- */
-function listedMembers(
-  members: readonly string[],
-  self: string,
-  numbers: readonly number[] = [...members.keys()],
-): MemberNumbers {
-  const keys = memberKeys(members, self);
-  return { keys, numberOf: (publicKey) => numbers[keys.indexOf(publicKey)] ?? -1 };
 }
 
 /**

@@ -6,15 +6,14 @@ import type { Members, NextMembers, SavedRegisters } from '../members/Members';
 import type { Election } from '../election/Election';
 import type { ElectionTiming } from '../election/ElectionNode';
 import type { MemberReports } from '../election/MemberReports';
-import { type ClusterLevel, type LevelRefusal, CHANGING_MEMBERS } from '../members/ClusterLevel';
+import { type ClusterLevel, CHANGING_MEMBERS } from '../members/ClusterLevel';
 import type { Clock } from '../context';
 import type { LinkState } from '../status/NodeView';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import { planChange, nextChange, type MembersView } from './changeRules';
+import { planChange, nextChange, type MembersView, refused } from './changeRules';
 import type { JoinedMembers } from './JoinedMembers';
 import type { Handover } from './Handover';
 
-/** The state and actions of a leader that {@link MemberChanges} needs. */
 export interface ChangingLeader extends MembersView {
   /** The term in which this node leads; null while it does not lead. */
   readonly term: number | null;
@@ -161,96 +160,54 @@ export interface LeaderOfMembersParts {
   readonly saved: SavedRegisters;
 }
 
-/** This node, as {@link ChangingLeader}. */
-export class LeaderOfMembers implements ChangingLeader {
-  constructor(private readonly parts: LeaderOfMembersParts) {}
-
-  get self(): string {
-    return this.parts.self;
-  }
-
-  get term(): number | null {
-    const { log } = this.parts;
-    return log.takesPushes ? log.term : null;
-  }
-
-  get isCommitShared(): boolean {
-    return this.parts.log.isCommitShared;
-  }
-
-  hears(publicKey: string): boolean {
-    const { election, clock, timing, links } = this.parts;
+export function leaderOfMembers(parts: LeaderOfMembersParts): ChangingLeader {
+  const { self, log, election, level, clock, timing, handover, links, joined, saved } = parts;
+  return {
+    self,
+    get term() {
+      return log.takesPushes ? log.term : null;
+    },
+    get isCommitShared() {
+      return log.isCommitShared;
+    },
     // A process that ends loses its link at once.
-    return (
-      links.linkState(publicKey).connected &&
-      clock.now() - election.followerHeardAt(publicKey) < SILENT_TIMEOUTS * timing.electionTimeout
-    );
-  }
+    hears: (member) =>
+      links.linkState(member).connected &&
+      clock.now() - election.followerHeardAt(member) < SILENT_TIMEOUTS * timing.electionTimeout,
+    behind: (member) => log.leading?.behindOf(member) ?? null,
+    lacksDisk: (member) => saved.lacksDisk(member),
+    hasRegister: (member) => saved.hasRegister(member),
+    begin: (done) => {
+      const unfit = unfitStores(parts);
+      if (unfit !== null) done(unfit);
+      else
+        level.use(CHANGING_MEMBERS, (refusal) => {
+          if (refusal === null) election.memberUpdates.rewriteInTerm();
+          done(refusal?.reason === 'outdated' ? outdated(refusal.members, parts) : null);
+        });
+    },
+    withAddresses: (register) => joined.withAddresses(register),
+    change: (members) => election.memberUpdates.change(members),
+    handOver: () => void handover.tryOnce(),
+  };
+}
 
-  behind(publicKey: string): number | null {
-    return this.parts.log.leading?.behindOf(publicKey) ?? null;
-  }
+/** Refuses the first change of members while the store of a running voter cannot save a register. */
+function unfitStores({ self, members, reports, links, joined }: LeaderOfMembersParts): ChangeRefusal | null {
+  const unfit = members.voters.filter((member) =>
+    member === self
+      ? !members.canChange
+      : reports.savesNoMembers(member) && links.linkState(member).connected,
+  );
+  if (unfit.length === 0) return null;
+  const names = unfit.map((member) => `node ${joined.numberOf(member)}`).sort();
+  return refused(
+    `${names.join(' and ')} cannot save a change of members: a program’s own LogStore needs memberRegister and setMemberRegister (docs/library.md)`,
+  );
+}
 
-  lacksDisk(publicKey: string): boolean {
-    return this.parts.saved.lacksDisk(publicKey);
-  }
-
-  hasRegister(publicKey: string): boolean {
-    return this.parts.saved.hasRegister(publicKey);
-  }
-
-  begin(done: (refusal: ChangeRefusal | null) => void): void {
-    const { level, election } = this.parts;
-    const unfit = this.unfitStores();
-    if (unfit !== null) {
-      done(unfit);
-      return;
-    }
-    level.use(CHANGING_MEMBERS, (refusal) => {
-      if (refusal === null) election.memberUpdates.rewriteInTerm();
-      done(refusal === null || refusal.reason === 'no leader' ? null : this.outdated(refusal));
-    });
-  }
-
-  withAddresses(register: MemberRegister): MemberRegister {
-    return this.parts.joined.withAddresses(register);
-  }
-
-  change(members: NextMembers): void {
-    this.parts.election.memberUpdates.change(members);
-  }
-
-  handOver(): void {
-    void this.parts.handover.tryOnce();
-  }
-
-  /** Refuses the first change of members while the store of a running voter cannot save a register. */
-  private unfitStores(): ChangeRefusal | null {
-    const { self, members, reports, links, joined } = this.parts;
-    const unfit = members.voters.filter((member) =>
-      member === self
-        ? !members.canChange
-        : reports.savesNoMembers(member) && links.linkState(member).connected,
-    );
-    if (unfit.length === 0) return null;
-    const names = unfit
-      .map((member) => `node ${joined.numberOf(member)}`)
-      .sort()
-      .join(' and ');
-    return {
-      code: 'CHANGE_REFUSED',
-      message: `${names} cannot save a change of members: a program’s own LogStore needs memberRegister and setMemberRegister (docs/library.md)`,
-    };
-  }
-
-  private outdated({ members }: Extract<LevelRefusal, { reason: 'outdated' }>): ChangeRefusal {
-    const { joined, reports } = this.parts;
-    const names = members
-      .map(
-        (member) =>
-          `node ${joined.numberOf(member)} runs ${reports.programOf(member)?.version ?? 'an earlier release'}`,
-      )
-      .join(', and ');
-    return { code: 'CHANGE_REFUSED', message: `${names}: upgrade it first` };
-  }
+function outdated(members: readonly string[], { joined, reports }: LeaderOfMembersParts): ChangeRefusal {
+  const releaseOf = (member: string): string => reports.programOf(member)?.version ?? 'an earlier release';
+  const names = members.map((member) => `node ${joined.numberOf(member)} runs ${releaseOf(member)}`);
+  return refused(`${names.join(', and ')}: upgrade it first`);
 }

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import type {
   ClusterMembers,
   MemberApi,
@@ -20,6 +19,7 @@ import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { NodeReads } from '../requests/NodeReads';
 import type { JoinedMembers } from './JoinedMembers';
 import type { MemberChanges } from './MemberChanges';
+import { firstRequestId } from '../messages/firstRequestId';
 
 /**
  * Requests for changes of members whose responses a leader remembers: more than can wait on all nodes
@@ -58,11 +58,7 @@ export interface MemberRequestsParts extends NodeContext {
  */
 export class MemberRequests implements MemberApi {
   private readonly waiting = new WaitList<WaitingRequest>();
-  /**
-   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
-   * this node matches no request.
-   */
-  private lastId = randomBytes(6).readUIntBE(0, 6);
+  private lastId = firstRequestId();
   /** On the leader: its answers to the last requests, by node and id. null: the request waits. */
   private readonly answers = new Map<string, MessageOf<'membersChanged'> | null>();
 
@@ -166,7 +162,6 @@ export class MemberRequests implements MemberApi {
       if (each.savedAs === null && now - each.sentAt >= READ_CONFIRM_RETRY_MS) this.send(each, now);
   }
 
-  /** Whether no request waits. */
   get idle(): boolean {
     return this.waiting.length === 0;
   }

@@ -8,13 +8,14 @@ import { keyOf, isLoopback, parseAddress, endpointOf } from '../../config/member
 import type { MemberChange } from '../../api';
 import { isDemoKey } from '../../config/members/demoCluster';
 import { shareAKey } from '../../config/members/keyPair';
-import { votes, quorumOf } from '../members/Members';
+import { votes, quorumOf, type NextMembers } from '../members/Members';
 import type { ChangeRefusal } from '../messages/LogMessage';
 
 /** A learner that lacks at most this many entries becomes a voter. A leader sends them within a few ms. */
 const LEARNER_BEHIND_MAX = 1000;
 
-/** The members as their leader sees them. */
+type MemberList = readonly RegisteredMember[];
+
 export interface MembersView {
   readonly self: string;
   /** Whether a member has answered lately. */
@@ -30,9 +31,8 @@ export interface MembersView {
   hasRegister(publicKey: string): boolean;
 }
 
-/** The leader's next action in a change of members. */
 export type NextChange =
-  | { readonly do: 'save'; readonly members: readonly RegisteredMember[] }
+  | { readonly do: 'save'; readonly members: MemberList }
   /** The leader itself is to leave, so another member must lead. */
   | { readonly do: 'hand over' };
 
@@ -52,10 +52,7 @@ export function nextChange({ members }: MemberRegister, view: MembersView): Next
  * Returns null if a majority of the voters among these members answers. Otherwise returns the voters that do
  * not answer.
  */
-function missingVoters(
-  members: readonly RegisteredMember[],
-  view: MembersView,
-): readonly RegisteredMember[] | null {
+function missingVoters(members: MemberList, view: MembersView): MemberList | null {
   const voters = members.filter(votes);
   const silent = voters.filter((member) => !answers(member, view));
   return voters.length - silent.length >= quorumOf(voters.length) && voters.length > 0 ? null : silent;
@@ -65,11 +62,7 @@ function missingVoters(
  * A learner that has caught up becomes a voter in the register. The member that it replaces then leaves. A
  * learner's disk is new, so `Leader.readmit` must admit it first: until then `behind` is null.
  */
-function promote(
-  learner: RegisteredMember,
-  members: readonly RegisteredMember[],
-  view: MembersView,
-): NextChange | null {
+function promote(learner: RegisteredMember, members: MemberList, view: MembersView): NextChange | null {
   const old = members.find(({ number }) => number === learner.replaces);
   const isFull = members.filter(votes).length >= MEMBERS_MAX;
   if (old !== undefined && votes(old) && (isFull || !isRunning(old, view) || view.lacksDisk(keyOf(old))))
@@ -86,11 +79,7 @@ function promote(
   );
 }
 
-function leave(
-  leaving: RegisteredMember,
-  members: readonly RegisteredMember[],
-  view: MembersView,
-): NextChange | null {
+function leave(leaving: RegisteredMember, members: MemberList, view: MembersView): NextChange | null {
   if (leaving.role !== 'leaving') return null;
   const others = members.filter(({ number }) => number !== leaving.number);
   if (keyOf(leaving) !== view.self) return saveIfReachable(others, view);
@@ -101,7 +90,7 @@ function leave(
  * A step waits until a majority of the next voters has saved the present register. An answer from before the
  * request is not enough: that member may have lost its disk since, and the next voters could not readmit it.
  */
-function saveIfReachable(members: readonly RegisteredMember[], view: MembersView): NextChange | null {
+function saveIfReachable(members: MemberList, view: MembersView): NextChange | null {
   const voters = members.filter(votes);
   const ready = voters.filter(
     (member) => keyOf(member) === view.self || (answers(member, view) && view.hasRegister(keyOf(member))),
@@ -115,17 +104,15 @@ function answers(member: RegisteredMember, view: MembersView): boolean {
   return publicKey === view.self || (view.hears(publicKey) && view.behind(publicKey) !== null);
 }
 
-type ChangePlan = Pick<MemberRegister, 'members' | 'nextNumber'>;
+type AddressedChange = Extract<MemberChange, { address: string }>;
+
+type Plan = NextMembers | ChangeRefusal | null;
 
 /**
  * Records a requested change in the members. {@link nextChange} then carries it out step by step. Returns
  * null if it is done or recorded already, so each request can be repeated.
  */
-export function planChange(
-  register: MemberRegister,
-  change: MemberChange,
-  view: MembersView,
-): ChangePlan | ChangeRefusal | null {
+export function planChange(register: MemberRegister, change: MemberChange, view: MembersView): Plan {
   if (change.type === 'remove') return removal(register, change.node, view);
   const { members, nextNumber } = register;
   const key = keyOf(change);
@@ -175,7 +162,7 @@ export function planChange(
 function keptBeside(
   { members }: MemberRegister,
   known: RegisteredMember,
-  change: Exclude<MemberChange, { type: 'remove' }>,
+  change: AddressedChange,
 ): number | null {
   if (change.type !== 'replace' || known.replaces === change.node) return null;
   const old = members.find(({ number }) => number === change.node);
@@ -190,11 +177,7 @@ function finalVoterCount({ members }: MemberRegister): number {
     .length;
 }
 
-function removal(
-  register: MemberRegister,
-  number: number,
-  view: MembersView,
-): ChangePlan | ChangeRefusal | null {
+function removal(register: MemberRegister, number: number, view: MembersView): Plan {
   const { members, nextNumber } = register;
   const member = members.find((each) => each.number === number);
   if (member === undefined) return number < nextNumber ? null : noSuchMember(register, number);
@@ -221,7 +204,7 @@ function swap(
   old: RegisteredMember,
   learner: RegisteredMember,
   view: MembersView,
-): ChangePlan | ChangeRefusal {
+): Plan {
   const others = members.filter((member) => member !== old);
   if (isRunning(old, view))
     return refused(
@@ -244,9 +227,9 @@ function isRunning(member: RegisteredMember, view: MembersView): boolean {
 function move(
   register: MemberRegister,
   known: RegisteredMember,
-  change: Exclude<MemberChange, { type: 'remove' }>,
+  change: AddressedChange,
   view: MembersView,
-): ChangePlan | ChangeRefusal {
+): Plan {
   const { members, nextNumber } = register;
   const voters = members.filter(votes);
   const isSingle = voters.length === 1 && votes(known);
@@ -278,10 +261,7 @@ function wayToMove(member: RegisteredMember, voters: number): string {
  * The reason for a refusal if another member has the requested address; else null. A member that is being
  * replaced may have it: see {@link swap}.
  */
-function addressFault(
-  { members }: Pick<MemberRegister, 'members'>,
-  change: Extract<MemberChange, { address: string }>,
-): string | null {
+function addressFault({ members }: Pick<MemberRegister, 'members'>, change: AddressedChange): string | null {
   const replaced = change.type === 'replace' ? change.node : null;
   const other = members.find(
     (member) => endpointOf(member) === endpointOf(change) && member.number !== replaced,
@@ -315,12 +295,12 @@ function noSuchMember({ members }: MemberRegister, number: number): ChangeRefusa
   return { code: 'NOT_FOUND', message: `there is no node ${number}: the members are ${numbers}` };
 }
 
-function noMajority(silent: readonly RegisteredMember[]): string {
+function noMajority(silent: MemberList): string {
   const names = silent.map(({ number }) => `node ${number}`).join(' and ');
   const [are, them] = silent.length === 1 ? ['is', 'it'] : ['are', 'them'];
   return `no majority would answer: ${names} ${are} silent, or cannot vote yet. Start ${them}, or replace ${them} first`;
 }
 
-function refused(message: string): ChangeRefusal {
+export function refused(message: string): ChangeRefusal {
   return { code: 'CHANGE_REFUSED', message };
 }

@@ -1,4 +1,3 @@
-/** Turns a user's request into an order. */
 import type { ErasureRequest } from '../../api';
 import type { ErasureOrder } from '../../entry/order';
 import { keyTextOf } from '../../entry/payload';

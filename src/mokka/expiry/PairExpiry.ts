@@ -21,7 +21,6 @@ const EXPIRIES_A_MS = 8;
  */
 const EXPIRY_WAIT_MS = 5;
 
-/** The clocks by which pairs expire. */
 export interface ExpiryClocks {
   /** A monotonic clock. */
   readonly clock: Clock;

@@ -87,7 +87,6 @@ export const ERASURE: StoredFeature = {
  */
 export const FEATURES: readonly Feature[] = [CHANGING_MEMBERS, PAIRS, TRANSACTIONS, HIDDEN_RECORDS, ERASURE];
 
-/** The highest level that this release knows. */
 export function highestLevel(): number {
   return FEATURES.at(-1)?.level ?? 0;
 }
@@ -117,7 +116,6 @@ export function saveLevel(store: LogStore, level: number): void {
   store.setLevel?.(level);
 }
 
-/** Why a feature cannot be used now. */
 export type LevelRefusal =
   /** These members run a release that does not know the feature. */
   | { readonly reason: 'outdated'; readonly members: readonly string[] }

@@ -10,7 +10,6 @@ import {
   compareRegisters,
 } from '../../storage/MemberRegister';
 
-/** The members after a change. */
 export type NextMembers = Readonly<Pick<MemberRegister, 'nextNumber'>> & {
   readonly members: readonly RegisteredMember[];
 };
@@ -33,7 +32,8 @@ export interface MembersParts {
  * by it. Until the members first change there is no register, and all nodes that have joined are voters.
  */
 export class Members implements Voters {
-  private known: MemberRegister | null = null;
+  /** The saved register; null if the members have never changed, as far as known. Only this class sets it. */
+  register: MemberRegister | null = null;
   private voterKeys: ReadonlySet<string> = new Set();
   private allKeys: ReadonlySet<string> = new Set();
 
@@ -41,13 +41,8 @@ export class Members implements Voters {
     this.read();
   }
 
-  /** The register that this node has saved; null if the members have never changed, as far as it knows. */
-  get register(): MemberRegister | null {
-    return this.known;
-  }
-
   get version(): RegisterVersion {
-    return this.known ?? NO_REGISTER;
+    return this.register ?? NO_REGISTER;
   }
 
   /**
@@ -55,26 +50,26 @@ export class Members implements Voters {
    * does not say which members vote.
    */
   get awaitsRegister(): boolean {
-    return this.known === null && this.parts.changed !== null;
+    return this.register === null && this.parts.changed !== null;
   }
 
   get quorum(): number {
-    return quorumOf(this.known === null ? this.parts.nodes.size + 1 : this.voterKeys.size);
+    return quorumOf(this.register === null ? this.parts.nodes.size + 1 : this.voterKeys.size);
   }
 
   /** Public keys of the voters. */
   get voters(): readonly string[] {
-    return this.known === null ? this.joined : [...this.voterKeys];
+    return this.register === null ? this.joined : [...this.voterKeys];
   }
 
   /** Public keys of the members by whose votes the present leader was elected. */
   get electors(): readonly string[] {
-    return this.known?.electors ?? this.joined;
+    return this.register?.electors ?? this.joined;
   }
 
   /** Returns a member as the register has it; undefined if the node is no member. */
   find(publicKey: string): RegisteredMember | undefined {
-    return this.known?.members.find((member) => keyOf(member) === publicKey);
+    return this.register?.members.find((member) => keyOf(member) === publicKey);
   }
 
   /** The register that the first change begins with. */
@@ -89,13 +84,13 @@ export class Members implements Voters {
   }
 
   isVoter(publicKey: string): boolean {
-    if (this.known !== null) return this.voterKeys.has(publicKey);
+    if (this.register !== null) return this.voterKeys.has(publicKey);
     return !this.awaitsRegister && this.hasJoined(publicKey);
   }
 
   /** Whether a node is a member, with or without a vote. */
   has(publicKey: string): boolean {
-    return this.known === null ? this.hasJoined(publicKey) : this.allKeys.has(publicKey);
+    return this.register === null ? this.hasJoined(publicKey) : this.allKeys.has(publicKey);
   }
 
   /**
@@ -125,12 +120,11 @@ export class Members implements Voters {
    * cluster.json.
    */
   get haveChanged(): boolean {
-    return this.known !== null || this.parts.changed !== null;
+    return this.register !== null || this.parts.changed !== null;
   }
 
-  /** Whether the cluster has removed this node. */
   get isRemoved(): boolean {
-    return this.known !== null && !this.has(this.parts.self);
+    return this.register !== null && !this.has(this.parts.self);
   }
 
   /** Whether this node's cluster.json was written after the last change that this node has heard of. */
@@ -149,9 +143,8 @@ export class Members implements Voters {
   }
 
   private read(): void {
-    const register = this.parts.store.memberRegister ?? null;
-    this.known = register;
-    const members = register?.members ?? [];
+    this.register = this.parts.store.memberRegister ?? null;
+    const members = this.register?.members ?? [];
     this.allKeys = new Set(members.map(keyOf));
     this.voterKeys = new Set(members.filter(votes).map(keyOf));
   }
@@ -164,7 +157,6 @@ export function votes({ role }: Pick<RegisteredMember, 'role'>): boolean {
 
 // Quorums. Votes, commits, heartbeats, registers and levels are all counted by this one definition.
 
-/** The voters by a register of members. */
 export interface Voters {
   isVoter(publicKey: string): boolean;
   /** How many voters are a majority. */
@@ -273,7 +265,6 @@ export class SavedRegisters {
     return report?.incarnation === incarnation && this.isPresent(report) && this.isSavedWithout(member);
   }
 
-  /** Whether a member has reported that its disk is new or was lost. */
   lacksDisk(member: string): boolean {
     return this.reports.get(member)?.voter === false;
   }

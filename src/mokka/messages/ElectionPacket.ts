@@ -143,7 +143,6 @@ const packetSchema = z.discriminatedUnion('type', [
 export type ElectionPacket = z.infer<typeof packetSchema>;
 export type PacketOf<Type extends ElectionPacket['type']> = Extract<ElectionPacket, { type: Type }>;
 
-/** The part of every packet that describes its sender. */
 export type SenderState = z.infer<z.ZodObject<typeof senderState>>;
 /** The data of a type of packet, without the {@link SenderState}. */
 export type PacketData<Type extends ElectionPacket['type']> = Omit<PacketOf<Type>['data'], keyof SenderState>;

@@ -17,7 +17,6 @@ export type LogMessage =
   | DecodedBy<typeof REQUEST_CODECS>
   | DecodedBy<typeof CALL_CODECS>;
 
-/** Messages of replication between the election's leader and its followers. */
 export type ReplicationMessage = DecodedBy<typeof REPLICATION_CODECS>;
 
 /** Messages of replication that a leader sends. */
@@ -67,7 +66,6 @@ export interface AppendedMessage {
    * Divergence.
    */
   readonly divergedAt: number | null;
-  /** The follower's commitIndex. */
   readonly commitIndex: number;
   /** Whether the follower may count towards a commit (see Membership). */
   readonly voter: boolean;
@@ -197,7 +195,6 @@ export interface Unmet {
 
 /** The position of a push in a PushSequence. */
 export interface PushOrder {
-  /** The id of the sequence. */
   readonly sequence: number;
   /** The push's position in the sequence, from 0. */
   readonly position: number;
@@ -256,7 +253,6 @@ export interface RefusedAnswer extends PushId, OfCall {
 
 export type PushAnswer = CommittedAnswer | RefusedAnswer;
 
-/** Returns the leader's answer for a committed entry. */
 export function committedPush(entry: PushedEntry): CommittedPush {
   const { logNumber, term, createdAt } = entry;
   return { logNumber, term, createdAt, hash: entryHash(entry) };
@@ -270,7 +266,6 @@ export function isWholeNumber(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/** Whether a value is a number that an entry can hold. */
 export function isEntryNumber(value: unknown): value is number {
   return isWholeNumber(value) && value <= ENTRY_NUMBER_MAX;
 }

@@ -8,12 +8,10 @@ import { PUSH_CODECS } from './pushCodecs';
 import { REPLICATION_CODECS } from './replicationCodecs';
 import { REQUEST_CODECS, CALL_CODECS } from './requestCodecs';
 
-/** Every message by its type. */
 type Messages = { readonly [Message in LogMessage as Message['type']]: Message };
 
 type AllCodecs = { readonly [Type in keyof Messages]: MessageCodec<Messages[Type]> };
 
-/** The messages that a protocol version has. */
 type Codecs = Partial<AllCodecs>;
 
 const OF_11 = { ...REPLICATION_CODECS, ...PUSH_CODECS, ...REQUEST_CODECS };
@@ -45,7 +43,6 @@ const versions: ReadonlyMap<number, Version> = new Map(
 const packer = new Packr({ useRecords: false });
 const unpacker = new Unpackr({ useRecords: false, mapsAsObjects: false });
 
-/** Whether a protocol version has this message. */
 export function knowsMessage(version: number, type: keyof Messages): boolean {
   return versionOf(version).codecs[type] !== undefined;
 }

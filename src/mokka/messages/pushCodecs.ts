@@ -83,7 +83,6 @@ const IF_KEY_LAST_AT = IF_LAST_AT + 8;
 const LENGTH_AT = IF_KEY_LAST_AT + 8;
 const PAYLOAD_AT = LENGTH_AT + 4;
 
-/** Encodes pushes into one buffer. */
 function encodePushes(pushes: readonly ForwardedPush[]): Buffer {
   let length = 0;
   for (const { payload } of pushes) length += PAYLOAD_AT + payload.length;
@@ -184,7 +183,6 @@ const CREATED_AT_AT = TERM_AT + NUMBER_BYTES;
 const HASH_AT = CREATED_AT_AT + NUMBER_BYTES;
 const COMMITTED_BYTES = HASH_AT + HASH_BYTES;
 
-/** Encodes answers to committed pushes into one buffer. */
 function encodeCommitted(answers: readonly CommittedAnswer[]): Buffer {
   const bytes = Buffer.allocUnsafe(answers.length * COMMITTED_BYTES);
   let at = 0;
@@ -244,7 +242,6 @@ function refusedFromWire(
   return atPairLimit ? { ...answer, atPairLimit } : answer;
 }
 
-/** Whether an untrusted value is a refusal within the limits. */
 function isRefusedWire(value: unknown): value is RefusedWire {
   if (!Array.isArray(value) || value.length !== 5) return false;
   const [session, nonce, refusal, since, lastLogNumber] = value as unknown[];

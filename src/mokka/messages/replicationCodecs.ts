@@ -150,7 +150,6 @@ export const REPLICATION_CODECS = {
     term: entryNumber,
     incarnation,
     index: entryNumber,
-    /** The cluster's identity. */
     identity: converted(
       bytesOf(IDENTITY_BYTES),
       (identity: string) => Buffer.from(identity, 'hex'),

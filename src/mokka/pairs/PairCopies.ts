@@ -85,7 +85,6 @@ export class PairCopies {
 
   constructor(private readonly parts: PairCopiesParts) {}
 
-  /** Whether a trim is in progress. */
   get isTrimming(): boolean {
     return this.wantedFloor > this.parts.log.floor.index;
   }

@@ -13,7 +13,6 @@ export interface PairLocation {
   readonly entryIndex: number;
   /** The log number of the pair's put, which users call the pair's index. */
   readonly logNumber: number;
-  /** The bytes of the pair's key and value. */
   readonly bytes: number;
 }
 
@@ -35,7 +34,6 @@ export function isRenewable({ ttlMs }: PairTtl): boolean {
 /** Bytes of an entry in a file, apart from its pairs. */
 const ENTRY_OVERHEAD_BYTES = LENGTH_BYTES + ENTRY_BYTES_MIN;
 
-/** A pair in a {@link PairSnapshot}. */
 export type SnapshotPair = readonly [keyText: string, location: PairLocation, ttl: PairTtl | null];
 
 /** The content of a {@link PairIndex} at one moment. */
@@ -67,7 +65,6 @@ export class PairIndex {
   firstFileEnd = Infinity;
   /** Whether this index has ever had a pair whose TTL is not renewable, and so expires by the wall clock. */
   usesDates = false;
-  /** The number of pairs with a TTL. */
   ttlCount = 0;
 
   private numbers: Float64Array = new Float64Array(SLOT_LENGTH);
@@ -162,7 +159,6 @@ export class PairIndex {
     return slot;
   }
 
-  /** Records a delete, and returns the slot that it has freed, if any. */
   delete(keyText: string): number | undefined {
     const slot = this.slots.get(keyText);
     if (slot === undefined) return undefined;

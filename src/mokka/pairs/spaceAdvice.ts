@@ -1,9 +1,7 @@
 import { MiB } from '../../limits/bytes';
 import { diskBytesFor } from '../../storage/room/StoreRoom';
 
-/** The copies of a trim do not fit on a disk. */
 export interface Shortage {
-  /** The bytes of copies that do not fit. */
   readonly missingBytes: number;
   /** The key of the pair that a trim copies first; null if there is none. */
   readonly firstKey: string | null;

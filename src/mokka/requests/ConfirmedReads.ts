@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { READ_CONFIRM_RETRY_MS, READS_WAITING_MAX } from '../../limits/reads';
 import type { NodeContext } from '../context';
@@ -7,6 +6,7 @@ import type { ReadableLog } from '../log/LocalLog';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import type { Asker, Election } from '../election/Election';
 import type { MessageOf } from '../messages/LogMessage';
+import { firstRequestId } from '../messages/firstRequestId';
 
 interface WaitingRead {
   readonly logNumber: number;
@@ -34,11 +34,7 @@ export class ConfirmedReads {
   private sentInTerm = 0;
   /** Reads that a leader has confirmed. They wait until this node's commitIndex reaches the confirmed one. */
   private confirmed: { commitIndex: number; reads: WaitingRead[] }[] = [];
-  /**
-   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
-   * this node does not count.
-   */
-  private lastId = randomBytes(6).readUIntBE(0, 6);
+  private lastId = firstRequestId();
 
   constructor(
     private readonly context: NodeContext,
@@ -125,7 +121,6 @@ export class ConfirmedReads {
     this.send();
   }
 
-  /** Whether no read waits. */
   get idle(): boolean {
     return this.waiting === 0;
   }

@@ -29,7 +29,6 @@ interface Range {
   last: number;
 }
 
-/** The keys and prefixes that have readers. */
 export interface FollowedFilters {
   /** A counter that rises whenever a key or prefix gets its first reader. */
   readonly additions: number;

@@ -48,7 +48,6 @@ export interface RecentFirstKept {
   readonly pending: Promise<void> | null;
 }
 
-/** The parts of a node that a {@link TrimGuard} gets. */
 export interface GuardedNode {
   readonly reads: Pick<
     NodeReads,
@@ -150,7 +149,6 @@ export class KeptLogs {
     return this.guard === null || !this.mayExist ? Infinity : this.guard.recent.request();
   }
 
-  /** See {@link RecentFirstKept.pending}. */
   get pendingRecent(): Promise<void> | null {
     return this.guard?.recent.pending ?? null;
   }

@@ -31,7 +31,6 @@ const SCAN_TURN_BYTES_MAX = 16 * KiB;
  */
 export const FILTERED_PAGE_MS_MAX = 1000;
 
-/** The committed logs of a node, with the parts that a search needs. */
 export interface SearchedLogs extends FollowedLogs {
   /**
    * Resolves when this node knows all that was committed before the call.
@@ -62,7 +61,6 @@ export interface PageRequest {
   readonly hides: boolean;
 }
 
-/** Where a page begins, and when it ends. */
 interface PageBounds extends PageRequest {
   /** The number of the last log that was committed before the request. */
   readonly end: number;

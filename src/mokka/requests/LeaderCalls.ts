@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import type { Entry } from '../../entry/Entry';
 import { RequestError } from '../../shared/requestErrors';
 import { waitAtMost } from '../../system/waitAtMost';
@@ -8,6 +7,7 @@ import type { FeatureLevels } from '../members/FeatureLevels';
 import type { MessageOf } from '../messages/LogMessage';
 import type { Gate } from '../pushes/NewPushes';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import { firstRequestId } from '../messages/firstRequestId';
 
 /** The pause before a call is made again, ms: a small part of an election. */
 const CALL_AGAIN_MS = 20;
@@ -43,7 +43,6 @@ export class LeaderCalls {
   private readonly sent = new Map<number, (reply: Reply | null) => void>();
   /** On a leader: the calls of each follower that are being served. */
   private readonly served = new Map<string, Map<number, AbortController>>();
-  /** Ids begin at a random number, so that a reply to an earlier process of this node matches no call. */
   private lastId: number | null = null;
 
   constructor(private readonly parts: LeaderCallsParts) {}
@@ -56,7 +55,7 @@ export class LeaderCalls {
     const { clock, limits, gate, features } = this.parts;
     const endsAt = clock.now() + waitMs + limits.READ_DEADLINE_MS;
     // Each try has this id, so a reply counts also if it takes longer than one try.
-    const id = (this.lastId = (this.lastId ?? randomBytes(6).readUIntBE(0, 6)) + 1);
+    const id = (this.lastId = (this.lastId ?? firstRequestId()) + 1);
     for (;;) {
       const refusal = gate.refusal() ?? features.obstacleTo(WORKERS);
       if (refusal !== null) throw refusal;

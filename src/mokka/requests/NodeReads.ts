@@ -133,7 +133,6 @@ export class NodeReads implements SearchedLogs, ConfirmedLogs {
     takePlace: () => this.subscriptions.reserve(),
   };
 
-  /** The committed log as it is stored. */
   readonly committedLog: CommittedLog = {
     ...this.logUpTo('commitIndex'),
     whole: this.logUpTo('writtenIndex'),

@@ -13,7 +13,6 @@ import type { Subscriptions } from './Subscriptions';
  */
 const NEW_FILTERS_REPORT_MS = 50;
 
-/** The last report of this node's filters. */
 interface SentReport {
   readonly term: number;
   /** When the report was sent, monotonic ms. */

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import type { Renewal, RenewalApi, RenewalResult } from '../../api';
 import { keyBytes } from '../../entry/payload';
 import { RequestError } from '../../shared/requestErrors';
@@ -13,6 +12,7 @@ import { wrongArgument } from '../pushes/checkPush';
 import type { Gate } from '../pushes/NewPushes';
 import { requireIdentity } from '../pushes/pushErrors';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
+import { firstRequestId } from '../messages/firstRequestId';
 
 /**
  * Pairs whose renewals wait at one node. That is some seconds of retries by thousands of lock holders, while
@@ -44,11 +44,7 @@ interface WaitingRenewal {
 export class RenewalRequests implements RenewalApi {
   private readonly waiting = new Map<number, WaitingRenewal>();
   private waitingPairs = 0;
-  /**
-   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
-   * this node matches no request.
-   */
-  private lastId = randomBytes(6).readUIntBE(0, 6);
+  private lastId = firstRequestId();
 
   constructor(private readonly parts: RenewalRequestsParts) {}
 
@@ -95,7 +91,6 @@ export class RenewalRequests implements RenewalApi {
     }
   }
 
-  /** Whether no renewal waits. */
   get idle(): boolean {
     return this.waiting.size === 0;
   }

@@ -18,7 +18,6 @@ import { WaitingReaders, type WaitingReader } from './WaitingReaders';
  */
 export const LOOKUPS_A_POSITION = 100;
 
-/** One live reader of the log. */
 class Subscriber implements WaitingReader {
   next = 1;
   /** The logs that may match the reader's key or prefix; null if it reads all logs. */
@@ -89,6 +88,8 @@ class Subscriber implements WaitingReader {
  * {@link FilterIndex}.
  */
 export class Subscriptions {
+  /** The number of live readers, including reserved slots. Only this class sets it. */
+  count = 0;
   /** Replaced with each erasure. */
   private decoded = new DecodedEntries();
   private readonly running = new Set<Subscriber>();
@@ -100,7 +101,6 @@ export class Subscriptions {
   /** Counts the logs that were looked up. Each LOOKUPS_A_POSITION of them update one reader's position. */
   private lookups = 0;
   private floor = 0;
-  private subscribers = 0;
   /** Running readers with a key or a prefix. */
   private filtered = 0;
   private lastTurn = Promise.resolve();
@@ -108,11 +108,6 @@ export class Subscriptions {
   constructor(logs: FollowedLogs) {
     this.pages = new FollowedPages(logs);
     this.index = new FilterIndex(logs, (count) => this.reportPositions(count));
-  }
-
-  /** The number of live readers, including reserved slots. */
-  get count(): number {
-    return this.subscribers;
   }
 
   /**
@@ -152,13 +147,13 @@ export class Subscriptions {
    * {@link StoredLogs.takePlace}.
    */
   reserve(): () => void {
-    if (this.subscribers >= READERS_MAX)
+    if (this.count >= READERS_MAX)
       throw new RequestError(
         'BUSY',
         `${READERS_MAX} readers already follow the log at this node, which is the limit: close some of them`,
       );
-    this.subscribers++;
-    return () => this.subscribers--;
+    this.count++;
+    return () => this.count--;
   }
 
   /** The log with this number and all before it are committed. */
@@ -286,7 +281,6 @@ export class Subscriptions {
     };
   }
 
-  /** Resolves in a turn of the event loop in which no other request reads a page. */
   turn(): Promise<void> {
     this.lastTurn = this.lastTurn.then(() => nextTurn());
     return this.lastTurn;

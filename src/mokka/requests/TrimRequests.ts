@@ -1,6 +1,6 @@
 import { WaitList } from '../../collections/WaitList';
 import { toError } from '../../shared/errors';
-import { badArgument, RequestError } from '../../shared/requestErrors';
+import { badArgument, RequestError, type RequestErrorCode } from '../../shared/requestErrors';
 import { READ_CONFIRM_RETRY_MS } from '../../limits/reads';
 import type { TrimApi, Trimmed } from '../../api';
 import type { NodeContext } from '../context';
@@ -23,7 +23,6 @@ export const TRIMS_WAITING_MAX = 16;
  */
 export const TRIM_CHECK_WAIT_MS = 1000;
 
-/** Why a leader does not trim. */
 type TrimRefusal = MessageOf<'trimRefused' | 'trimFailed'>;
 
 interface WaitingTrim {
@@ -55,7 +54,7 @@ export class TrimRequests implements TrimApi {
     private readonly log: ReplicatedLog,
     private readonly gate: Pick<Gate, 'refusal'>,
     private readonly reads: Pick<ConfirmedReads, 'get'>,
-    private readonly kept?: KeptLogs,
+    private readonly kept: KeptLogs,
   ) {}
 
   trim(index: number, options?: Parameters<TrimApi['trim']>[1]): Promise<Trimmed> {
@@ -102,14 +101,13 @@ export class TrimRequests implements TrimApi {
     this.lastCopy = lastCopy;
     const floor = this.log.localLog.floor.logNumber;
     for (const trim of this.waiting.take(({ logNumber }) => logNumber <= floor))
-      trim.resolve(this.kept?.resultOf(trim.logNumber) ?? { floor });
+      trim.resolve(this.kept.resultOf(trim.logNumber));
     for (const { sentAt, checkedAt, reject } of this.waiting.takeOverdue(now))
       reject(sentAt > -Infinity ? notSeen() : checkedAt === null ? neverSent() : notChecked());
     for (const trim of [...this.waiting])
       if (now - trim.sentAt >= READ_CONFIRM_RETRY_MS) this.send(trim, now);
   }
 
-  /** Whether no trim waits. */
   get idle(): boolean {
     return this.waiting.length === 0;
   }
@@ -139,9 +137,7 @@ export class TrimRequests implements TrimApi {
   private refused(refusal: TrimRefusal | null): void {
     if (refusal === null) return;
     const trims = [...this.waiting].filter(({ logNumber }) => logNumber === refusal.logNumber);
-    const end = (error: RequestError): void => {
-      for (const { reject } of this.waiting.take((trim) => trims.includes(trim))) reject(error);
-    };
+    const end = (error: RequestError): void => this.reject(trims, error);
     if (refusal.type === 'trimFailed') end(noSpace(refusal, this.log.pairs.firstKey));
     // A leader that was replaced lacks the later logs. So a read must confirm that the log is missing. If the
     // read finds the log, or fails, the trims are sent again.
@@ -166,7 +162,7 @@ export class TrimRequests implements TrimApi {
   /** Begins the guard's check, if the trim needs one. With full disks, it ends a check that is late. */
   private isAllowed(trim: WaitingTrim, now: number): boolean {
     const { kept } = this;
-    if (trim.isAllowed || kept?.guard == null) return true;
+    if (trim.isAllowed || kept.guard === null) return true;
     if (trim.checkedAt === null) {
       trim.checkedAt = now;
       void this.check(trim, kept.guard);
@@ -176,30 +172,29 @@ export class TrimRequests implements TrimApi {
       refusal !== undefined && (refusal.report === null || refusal.report !== kept.heardReport);
     if (!isDecided && now - checkedAt < TRIM_CHECK_WAIT_MS) return false;
     if (kept.waivesCheck(trim.logNumber)) return true;
-    if (refusal !== undefined || kept.isFullFollower) this.reject(trim, refusal?.error ?? cannotCheck());
+    if (refusal !== undefined || kept.isFullFollower) this.reject([trim], refusal?.error ?? cannotCheck());
     return false;
   }
 
   /** The next tick sends or refuses the trim, or checks it again if no read was confirmed. */
   private async check(trim: WaitingTrim, guard: TrimGuard): Promise<void> {
     const refusal = await guard.checkTrim(trim.logNumber).then(() => null, toError);
-    if (refusal === null || trim.isAllowed || this.kept?.waivesCheck(trim.logNumber) === true)
-      trim.isAllowed = true;
+    if (refusal === null || trim.isAllowed || this.kept.waivesCheck(trim.logNumber)) trim.isAllowed = true;
     else if (refusal instanceof RequestError && refusal.code === 'NO_LEADER') trim.checkedAt = null;
-    else trim.refusal = { error: refusal, report: this.kept?.heardReport ?? null };
+    else trim.refusal = { error: refusal, report: this.kept.heardReport };
   }
 
-  private reject(trim: WaitingTrim, error: Error): void {
-    for (const { reject } of this.waiting.take((each) => each === trim)) reject(error);
+  private reject(trims: readonly WaitingTrim[], error: Error): void {
+    for (const { reject } of this.waiting.take((trim) => trims.includes(trim))) reject(error);
   }
 }
 
+function notTrimmed(code: RequestErrorCode, cause: string, advice: string): RequestError {
+  return new RequestError(code, { cause, outcome: 'nothing was trimmed', advice });
+}
+
 export function noSuchLog(logNumber: number): RequestError {
-  return new RequestError('NOT_FOUND', {
-    cause: `there is no log ${logNumber} yet`,
-    outcome: 'nothing was trimmed',
-    advice: 'info shows the last index',
-  });
+  return notTrimmed('NOT_FOUND', `there is no log ${logNumber} yet`, 'info shows the last index');
 }
 
 function noSpace(
@@ -214,35 +209,27 @@ function noSpace(
 }
 
 function neverSent(): RequestError {
-  return new RequestError('NO_LEADER', {
-    cause: 'there was no leader to trim the log',
-    outcome: 'nothing was trimmed',
-    advice: 'try again',
-  });
+  return notTrimmed('NO_LEADER', 'there was no leader to trim the log', 'try again');
 }
 
 function notChecked(): RequestError {
-  return new RequestError('NO_LEADER', {
-    cause: 'this node could not confirm in time which logs are still needed',
-    outcome: 'nothing was trimmed',
-    advice: 'try again, here or at another node',
-  });
+  return notTrimmed(
+    'NO_LEADER',
+    'this node could not confirm in time which logs are still needed',
+    'try again, here or at another node',
+  );
 }
 
 function cannotCheck(): RequestError {
-  return new RequestError('STORE_FULL', {
-    cause: 'this node’s disk is full, so it cannot learn which logs are still needed',
-    outcome: 'nothing was trimmed',
-    advice: 'trim at another node, or with force',
-  });
+  return notTrimmed(
+    'STORE_FULL',
+    'this node’s disk is full, so it cannot learn which logs are still needed',
+    'trim at another node, or with force',
+  );
 }
 
 function stopped(): RequestError {
-  return new RequestError('NODE_UNREACHABLE', {
-    cause: 'this node has stopped',
-    outcome: 'nothing was trimmed',
-    advice: 'try another node',
-  });
+  return notTrimmed('NODE_UNREACHABLE', 'this node has stopped', 'try another node');
 }
 
 function notSeen(): RequestError {

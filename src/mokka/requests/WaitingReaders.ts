@@ -1,4 +1,3 @@
-/** A reader that waits for a log. */
 export interface WaitingReader {
   /** The number of the next log that the reader reads. */
   readonly next: number;

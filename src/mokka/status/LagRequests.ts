@@ -1,7 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import { WaitList } from '../../collections/WaitList';
 import { LAGS_DEADLINE_MS } from '../../limits/reads';
 import type { NodeContext } from '../context';
+import { firstRequestId } from '../messages/firstRequestId';
 
 /**
  * Calls of `status` that may wait for the leader at one node. Further ones are answered without the members'
@@ -31,11 +31,7 @@ interface PendingRequest {
 /** A follower's requests for `status`. Only the leader knows how many entries each member lacks. */
 export class LagRequests {
   private readonly waiting = new WaitList<PendingRequest>();
-  /**
-   * The id of the last request. Ids begin at a random number, so that a response to an earlier process of
-   * this node matches no request.
-   */
-  private lastId = randomBytes(6).readUIntBE(0, 6);
+  private lastId = firstRequestId();
 
   constructor(private readonly context: NodeContext) {}
 

@@ -75,7 +75,6 @@ export interface LinkState {
   readonly reachesThis?: boolean;
 }
 
-/** The state of the election. */
 export interface ElectionView {
   readonly term: number;
   /** The leader's public key. */
@@ -112,7 +111,6 @@ export interface MemberNumbers {
   numberOf(publicKey: string): number;
 }
 
-/** The present members. */
 export interface PresentMembers extends MemberNumbers {
   /** Whether this node's settings list other members or addresses than the cluster has. */
   readonly isFileOlder: boolean;
@@ -122,7 +120,6 @@ export interface PresentMembers extends MemberNumbers {
 export interface NodeViewOptions {
   readonly self: string;
   readonly members: PresentMembers;
-  /** The members that vote. */
   readonly electorate: Pick<Members, 'voters' | 'quorum' | 'isVoter' | 'isRemoved'>;
   readonly address: string;
   /** Where the node listens, if not at `address`; else null. */
@@ -142,7 +139,6 @@ export interface NodeViewOptions {
   readonly kept: { requestRecent(): number | null; readonly pendingRecent: Promise<void> | null };
   /** The members that are not done with the last erasure. */
   readonly erasing: () => readonly ErasingMember[];
-  /** See `NodeErasure.erasedTo`. */
   readonly erasedTo: () => number;
   /** Warnings of other parts around the node. Each returns null while there is nothing to warn of. */
   readonly warnings: readonly (() => string | null)[];
@@ -181,21 +177,15 @@ export class NodeView {
     this.leaderChangedAt = this.options.clock.now();
   }
 
-  /** A member's INDEX. */
-  private memberIndex(publicKey: string): number {
-    return this.options.members.numberOf(publicKey);
-  }
-
   /** Set briefly while {@link info} lacks the safe index for a trim. Call that again when this resolves. */
   get pendingAdvice(): Promise<void> | null {
     return this.options.kept.pendingRecent;
   }
 
   info(): NodeInfo {
-    const { self, store } = this.options;
-    const { localLog } = this.options.replicatedLog;
-    const { term, leader, state, diskHangs } = this.options.election();
-    const { pairs } = this.options.replicatedLog;
+    const { self, store, members, replicatedLog, election } = this.options;
+    const { localLog, pairs } = replicatedLog;
+    const { term, leader, state, diskHangs } = election();
     const lastLog = this.lastLog();
     // If the last log is trimmed, only the floor is left of it. The floor does not have the log's date.
     const known = lastLog ?? localLog.floor;
@@ -209,9 +199,9 @@ export class NodeView {
       committedIndex: localLog.committedLogNumber,
       floor: localLog.floor.logNumber,
       ...(erasedTo > 0 && { erasedTo }),
-      node: this.memberIndex(self),
+      node: members.numberOf(self),
       state,
-      leader: leader === null ? null : this.memberIndex(leader),
+      leader: leader === null ? null : members.numberOf(leader),
       currentTerm: term,
       membership: store.membership,
       identity: store.identity,
@@ -272,7 +262,7 @@ export class NodeView {
     // Users see log numbers, and not Raft's indexes.
     const matchIndex = held === null ? undefined : replicatedLog.localLog.logNumberAt(held);
     return {
-      node: this.memberIndex(publicKey),
+      node: this.options.members.numberOf(publicKey),
       address: nodes.get(publicKey)?.address ?? '',
       connected,
       ...(connected || reason === undefined ? {} : { reason }),
@@ -285,7 +275,7 @@ export class NodeView {
     const { self, address, nodes, links, loadsPairs } = this.options;
     const isSelf = publicKey === self;
     const { connected, reason } = isSelf ? { connected: true } : links.linkState(publicKey);
-    const node = this.memberIndex(publicKey);
+    const node = this.options.members.numberOf(publicKey);
     const erasing = this.options.erasing().find((member) => member.node === node)?.state;
     return {
       node,
@@ -329,22 +319,14 @@ export class NodeView {
 
   private problem(): string | null {
     const name = (publicKey: string): string =>
-      publicKey === this.options.self ? 'this node' : `node ${this.memberIndex(publicKey)}`;
+      publicKey === this.options.self ? 'this node' : `node ${this.options.members.numberOf(publicKey)}`;
     return describeProblem(this.facts(name)) ?? this.lag() ?? this.warnings(name);
   }
 
   private facts(name: (publicKey: string) => string): Facts {
     const { self, address, electorate, store, election, links, heartbeat, electionTimeout } = this.options;
-    const {
-      leader,
-      lacksRegister,
-      isListening,
-      strangers,
-      missing,
-      leaderOfOthers,
-      nonVoters,
-      slowestWrites,
-    } = election();
+    const view = election();
+    const { leader, leaderOfOthers, nonVoters, slowestWrites } = view;
     // The first voter of a new cluster sees members that cannot vote yet. They have lost nothing.
     const isForming = store.membership === 'voter' && store.last === null;
     const lost = (store.membership === 'rejoining' ? [self, ...nonVoters] : nonVoters).filter(
@@ -356,15 +338,15 @@ export class NodeView {
       membership: store.membership,
       hasLeader: leader !== null,
       isRemoved: electorate.isRemoved,
-      lacksRegister,
+      lacksRegister: view.lacksRegister,
       size: electorate.voters.length,
       quorum: electorate.quorum,
       address,
       unreachedAt: this.unreachedAt,
-      isListening,
-      isCalledByStranger: strangers.areCalling,
+      isListening: view.isListening,
+      isCalledByStranger: view.strangers.areCalling,
       refusing: peers.filter(({ link }) => link.refusesThis === true).map(({ publicKey }) => name(publicKey)),
-      missing: missing.map(name),
+      missing: view.missing.map(name),
       foreign: peers.filter(({ link }) => link.isForeign === true).map(({ publicKey }) => name(publicKey)),
       diverged: this.diverged(name),
       unreachable: peers

@@ -9,9 +9,7 @@ import type { ClocksApart } from './MemberClocks';
 export interface Facts {
   readonly membership: 'none' | 'rejoining' | 'voter';
   readonly hasLeader: boolean;
-  /** Whether the cluster has removed this node. */
   readonly isRemoved: boolean;
-  /** Whether the members have changed, and this node's store cannot save that. */
   readonly lacksRegister: boolean;
   readonly size: number;
   readonly quorum: number;
@@ -19,11 +17,8 @@ export interface Facts {
   readonly isListening: boolean;
   /** Whether a node with an unknown key has connected lately, and claims to be of this cluster. */
   readonly isCalledByStranger: boolean;
-  /** Peers that do not know this node as a member. */
   readonly refusing: readonly string[];
-  /** Members that a forming cluster waits for. */
   readonly missing: readonly string[];
-  /** Peers whose data are of another cluster that had the same keys. */
   readonly foreign: readonly string[];
   /** Set if this node and its leader, or this leader and its followers, have committed different logs. */
   readonly diverged: DivergedHistory | null;
@@ -152,7 +147,6 @@ interface PairSize {
   readonly bytes: number;
 }
 
-/** The facts about the room on disks. */
 export interface DiskRoom {
   /** The directory of this node's store. */
   readonly place: string;

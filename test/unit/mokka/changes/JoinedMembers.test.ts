@@ -14,7 +14,7 @@ const FOUNDERS = { size: 3, fingerprint: 'f'.repeat(64) };
 let nodes: Map<string, { address: string }>;
 let members: Members;
 let joined: JoinedMembers;
-let nodeApi: Parameters<typeof JoinedMembers.of>[1]['nodeApi'];
+let nodeApi: ConstructorParameters<typeof JoinedMembers>[0]['nodeApi'];
 
 function start(listed: readonly number[], changed: ChangedCluster | null = null, host = 'old'): void {
   nodes = new Map();
@@ -30,13 +30,10 @@ function start(listed: readonly number[], changed: ChangedCluster | null = null,
       void nodes.set(keyOf({ address }), { address: address.slice(0, address.lastIndexOf('/')) }),
     leave: (key: string) => void nodes.delete(key),
   } as unknown as typeof nodeApi;
-  const settings = {
-    address: addressOf(0, host),
-    members: listed.map((number) => addressOf(number, host)),
-    changed,
-  };
-  joined = JoinedMembers.of(settings, { publicKey: self, nodes, nodeApi }, members);
-  for (const address of settings.members) if (address !== settings.address) nodeApi.join(address);
+  const own = { address: addressOf(0, host), publicKey: self };
+  const addresses = listed.map((number) => addressOf(number, host));
+  joined = new JoinedMembers({ nodeApi, nodes, self: own, members, listed: addresses, changed });
+  for (const address of addresses) if (address !== own.address) nodeApi.join(address);
 }
 
 /** Adopts a register in which this node is at its first address, and the others are at new ones. */

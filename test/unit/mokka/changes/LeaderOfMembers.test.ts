@@ -1,4 +1,4 @@
-import { LeaderOfMembers, type LeaderOfMembersParts } from '../../../../src/mokka/changes/MemberChanges';
+import { leaderOfMembers, type LeaderOfMembersParts } from '../../../../src/mokka/changes/MemberChanges';
 import type { ChangeRefusal } from '../../../../src/mokka/messages/LogMessage';
 
 const VOTERS = ['a', 'b', 'c'];
@@ -15,7 +15,7 @@ function begin(unfit: readonly string[], away: readonly string[] = []): ChangeRe
     election: { memberUpdates: { rewriteInTerm: () => undefined } },
   };
   let answer: ChangeRefusal | null | undefined;
-  new LeaderOfMembers(parts as unknown as LeaderOfMembersParts).begin((refusal) => (answer = refusal));
+  leaderOfMembers(parts as unknown as LeaderOfMembersParts).begin((refusal) => (answer = refusal));
   return answer;
 }
 

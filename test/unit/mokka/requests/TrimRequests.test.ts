@@ -211,11 +211,11 @@ test('a leader’s report that copies do not fit ends the trim with STORE_FULL, 
 });
 
 test('a leader reports to a follower that the copies of its trim do not fit', () => {
-  const { bus } = trimsOf('a');
+  const { bus, kept } = trimsOf('a');
   jest.spyOn(bus.leader('a').copies, 'failureOf').mockReturnValue(100);
   const send = jest.fn();
   const context = contextWith({ send });
-  const trims = new TrimRequests(context, bus.log('a'), { refusal: () => null }, { get: jest.fn() });
+  const trims = new TrimRequests(context, bus.log('a'), { refusal: () => null }, { get: jest.fn() }, kept);
   trims.receive('c', { type: 'trim', logNumber: 3 });
   expect(send.mock.calls).toEqual([['c', { type: 'trimFailed', logNumber: 3, floor: 0, missingBytes: 100 }]]);
 });
