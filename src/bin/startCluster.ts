@@ -7,14 +7,14 @@
  * This process starts, watches and stops the nodes. `exit`, the end of the input, SIGTERM and SIGINT stop all
  * three, with status 0. If this process is killed, its nodes notice it and stop.
  */
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { ClusterPrompt } from '../cli/cluster/ClusterPrompt';
 import { majorityOf } from '../cli/cluster/clusterCommands';
 import { ProcessLife } from '../system/ProcessLife';
 import { Stderr } from '../system/Stderr';
 import { parseNodeMessage } from '../cli/cluster/supervision';
 import { defineProgram, type Output } from '../cli/shell/Program';
-import { readConfig } from '../config/ClusterConfig';
+import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { dataDirectoryOf } from '../config/input/dataDirectory';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
 import { LISTEN_VARIABLES, readListenVariable } from '../config/members/listenAddress';
@@ -27,6 +27,9 @@ import { DirectoryLock } from '../storage/directory/DirectoryLock';
 import { asStoreFailed } from '../storage/storeErrors';
 import { requireFreePort } from '../transport/Listener';
 import { type LogRecord, StartedNode } from '../cli/cluster/StartedNode';
+import { makeDemoDirectory } from '../storage/directory/makeDemoDirectory';
+import { sharedToken } from '../http/access/tokenFile';
+import { errorOf } from '../system/systemErrors';
 
 const USAGE = `npx mokka-cluster start, or in a clone npm start
 
@@ -49,8 +52,9 @@ async function run(): Promise<Output> {
   life.beforeExit(() => cluster.stop());
   try {
     await refuseUsedData();
-    await refuseTakenPorts();
-    await cluster.start();
+    const config = readConfig({ ...process.env, INDEX: '0' });
+    await refuseTakenPorts(config);
+    await cluster.start(config);
   } catch (thrown) {
     life.fail(thrown);
   }
@@ -77,8 +81,7 @@ async function refuseUsedData(): Promise<void> {
  * Fails before any node starts if one of the nodes' ports is taken. Otherwise each node would report its own
  * port. A port that is taken later is reported by its node.
  */
-async function refuseTakenPorts(): Promise<void> {
-  const config = readConfig({ ...process.env, INDEX: '0' });
+async function refuseTakenPorts(config: NodeConfig): Promise<void> {
   const numbers = memberNumbers(config);
   const { listenAddress, members } = config;
   const listen = listenAddress === undefined ? null : readListenVariable(listenAddress, members);
@@ -88,6 +91,16 @@ async function refuseTakenPorts(): Promise<void> {
     ]);
   for (const [slot, { host, port }] of members.entries())
     if ((numbers[slot] ?? NODES) < NODES) await requireFreePort(listen?.host ?? host, port, listen !== null);
+}
+
+/**
+ * Makes DATA_DIR and the token in it, which users read as soon as they see the prompt. The nodes would make
+ * them a second later. If the token's file cannot be used, they report that.
+ */
+function prepareData({ dataDirectory, http }: NodeConfig): void {
+  makeDemoDirectory(dirname(resolve(dataDirectory)));
+  const { sharedTokenFile = null } = http ?? {};
+  if (sharedTokenFile !== null) errorOf(() => sharedToken(sharedTokenFile));
 }
 
 /** The three nodes, and their prompt if this process has a terminal. */
@@ -106,7 +119,8 @@ class StartedCluster {
   ) {}
 
   /** Starts all nodes. In a terminal it resolves when the prompt has ended. */
-  async start(): Promise<void> {
+  async start(config: NodeConfig): Promise<void> {
+    if (this.inTerminal) prepareData(config);
     for (let index = 0; index < NODES; index++) this.startNode(index);
     if (this.inTerminal) await this.openPrompt();
   }

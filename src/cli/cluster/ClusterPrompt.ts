@@ -13,7 +13,6 @@ import { terminalWidth, wrap } from '../../prompt/render/render';
 import { renderClusterState } from './renderClusterState';
 import type { Stderr } from '../../system/Stderr';
 import { TerminalPrompt } from '../../prompt/terminal/TerminalPrompt';
-import { makeDemoDirectory } from '../../storage/directory/makeDemoDirectory';
 
 /** The nodes that the prompt controls. */
 interface StartedNodes extends Omit<ClusterControl, 'use'> {
@@ -45,7 +44,6 @@ export class ClusterPrompt {
     );
     const unexpected = (error: Error): void => stderr.writeLine(escapeControls(error.message));
     const historyDirectory = resolve(dataDirectory, 'node-0');
-    makeDemoDirectory(resolve(dataDirectory));
     try {
       makeDirectory(historyDirectory);
     } catch (error) {

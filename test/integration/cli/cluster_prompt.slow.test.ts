@@ -1,4 +1,7 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { isFree } from '../../support/ports';
+import { temporaryFolder } from '../../support/temporaryFolder';
 import { inTerminal, PromptTerminal } from './PromptTerminal';
 
 /** `npm start` as a person sees it: a real terminal, tmux's. */
@@ -86,3 +89,21 @@ inTerminal('SIGTERM ends the prompt with status 0 and erases the status line', a
   await terminal.shows(/\nended with 0$/);
   expect(terminal.screen).not.toContain('follower');
 });
+
+inTerminal(
+  'data/token has the token of the nodes when the prompt appears, even if they start late',
+  async () => {
+    const delay = join(temporaryFolder(), 'delay.cjs');
+    // It holds the nodes, which alone have a channel to their parent, until it is emptied.
+    writeFileSync(
+      delay,
+      `while (process.send && require('node:fs').statSync(__filename).size > 0)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);`,
+    );
+    terminal = await PromptTerminal.open(120, `NODE_OPTIONS='--require ${delay}'`);
+    await terminal.shows(idle(/node 0 starting {2}node 1 starting {2}node 2 starting .*/));
+    const token = readFileSync(join(terminal.dataDirectory, 'token'), 'utf8').trim();
+    writeFileSync(delay, '');
+    await terminal.showsNotice(new RegExp(`^in a browser: \\S+#token=${token}$`, 'm'));
+  },
+);
