@@ -1,5 +1,5 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import type { Sample } from './SnapshotMetrics';
+import type { Sample } from './Metric';
 
 /**
  * How often the delay of the event loop is measured, ms: half an election timeout. Each sample wakes the
@@ -36,7 +36,6 @@ export class EventLoopDelay {
     const count = this.pastCount + monitor.count;
     const sum = this.pastSum + this.windowSum;
     const quantiles = QUANTILES.map((quantile) => ({
-      suffix: '' as const,
       labels: { quantile: String(quantile) },
       value: monitor.count === 0 ? 0 : delayOf(monitor.percentile(quantile * 100)),
     }));
@@ -47,11 +46,7 @@ export class EventLoopDelay {
       this.windowSince = now;
       monitor.reset();
     }
-    return [
-      ...quantiles,
-      { suffix: '_sum', labels: {}, value: sum },
-      { suffix: '_count', labels: {}, value: count },
-    ];
+    return [...quantiles, { suffix: '_sum', value: sum }, { suffix: '_count', value: count }];
   }
 
   close(): void {

@@ -8,9 +8,21 @@ import type { NodeVitals } from '../mokka/status/NodeView';
 import { packageVersion } from '../system/packageVersion';
 import { diskSpace } from '../storage/room/diskSpace';
 import { lacksDescriptors } from '../system/systemErrors';
-import { type ConsumerSnapshot, measureConsumers } from './consumerMetrics';
+import { type ConsumerSnapshot, CONSUMER_METRICS } from './consumerMetrics';
 import { EventLoopDelay } from './EventLoopDelay';
-import { type Labelled, MS_PER_S, SnapshotMetrics } from './SnapshotMetrics';
+import {
+  MS_PER_S,
+  CONTENT_TYPE,
+  counter,
+  durations,
+  gauge,
+  histogram,
+  metricsText,
+  summary,
+  type Metric,
+  type Sample,
+  type Value,
+} from './Metric';
 
 /** A node whose metrics can be read, such as a TCPMokka. */
 export interface MeasuredNode {
@@ -73,7 +85,7 @@ interface DiskUse {
   readonly freeBytes: number | null;
 }
 
-type Snapshot = NodeVitals & DiskUse & ConsumerSnapshot;
+type Snapshot = NodeVitals & DiskUse & ConsumerSnapshot & { expiresAt: number | null; delays: Sample[] };
 
 /**
  * The metrics of one node, for Prometheus (docs/metrics.md). Between two scrapes only the event loop is
@@ -81,27 +93,14 @@ type Snapshot = NodeVitals & DiskUse & ConsumerSnapshot;
  * works in any state of the cluster.
  */
 export class NodeMetrics {
-  private readonly metrics = new SnapshotMetrics<Snapshot>();
+  /** The content type of {@link text}. */
+  readonly contentType: string = CONTENT_TYPE;
   private readonly eventLoopDelay = new EventLoopDelay();
 
   constructor(
     private readonly node: MeasuredNode,
     private readonly options: NodeMetricsOptions,
-  ) {
-    this.measureElection();
-    this.measureLog();
-    this.measurePairs();
-    this.measurePeers();
-    this.measurePrograms();
-    this.measureProcess();
-    measureMemory(this.metrics);
-    measureConsumers(this.metrics);
-  }
-
-  /** The content type of {@link text}. */
-  get contentType(): string {
-    return this.metrics.contentType;
-  }
+  ) {}
 
   /**
    * All current metrics in Prometheus' text format.
@@ -113,240 +112,166 @@ export class NodeMetrics {
       diskUse(this.options.dataDirectory),
       this.node.served.consumers.recent(),
     ]);
-    return this.metrics.text({ ...this.node.vitals(), ...disk, consumerList });
+    const expiresAt = this.options.certificateExpiresAt?.() ?? null;
+    const delays = this.eventLoopDelay.samples();
+    return metricsText(METRICS, { ...this.node.vitals(), ...disk, consumerList, expiresAt, delays });
   }
 
   /** Stops all measuring. `text` must not be called afterwards. */
   close(): void {
     this.eventLoopDelay.close();
-    this.metrics.clear();
-  }
-
-  private measureElection(): void {
-    const { metrics } = this;
-    metrics.gauge(
-      { name: 'mokka_has_leader', help: 'Whether this node knows a leader.' },
-      ({ info }) => info.leader !== null,
-    );
-    metrics.gauge(
-      { name: 'mokka_is_leader', help: 'Whether this node is the leader.' },
-      ({ info }) => info.state === 'leader',
-    );
-    metrics.counter(
-      {
-        name: 'mokka_leader_changes_total',
-        help: 'Leader changes seen by this node. A leader that is elected again counts again.',
-      },
-      ({ leaderChanges }) => leaderChanges,
-    );
-    metrics.gauge({ name: 'mokka_term', help: 'The term of this node.' }, ({ info }) => info.currentTerm);
-    metrics.gauge(
-      { name: 'mokka_problem', help: 'Whether info reports a problem with this node or its cluster.' },
-      ({ info }) => info.problem !== null,
-    );
-  }
-
-  private measureLog(): void {
-    const { metrics } = this;
-    metrics.gauge(
-      { name: 'mokka_committed_index', help: 'Index of the last log that this node knows to be committed.' },
-      ({ info }) => info.committedIndex,
-    );
-    metrics.counters(
-      {
-        name: 'mokka_adds_total',
-        help: 'Finished adds at this node, by result: ok or the error code.',
-        labelNames: ['result'],
-      },
-      ({ adds }) => addsByResult(adds),
-    );
-    metrics.durations(
-      {
-        name: 'mokka_add_duration_seconds',
-        help: 'Latency of committed adds at this node, from request to response.',
-      },
-      ({ adds }) => adds.committed,
-    );
-    metrics.gauge(
-      { name: 'mokka_pending_adds', help: 'Adds in flight at this node.' },
-      ({ pendingAdds }) => pendingAdds,
-    );
-    metrics.durations(
-      {
-        name: 'mokka_journal_sync_duration_seconds',
-        help: "Time to write entries to this node's disk and sync them.",
-      },
-      ({ writes }) => writes,
-    );
-    metrics.gauge(
-      { name: 'mokka_followers', help: 'Readers that follow the log of this node.' },
-      ({ followers }) => followers,
-    );
-    metrics.counter(
-      { name: 'mokka_trims_total', help: 'Trims that this node has carried out.' },
-      ({ trims }) => trims ?? 0,
-    );
-    metrics.gauge(
-      { name: 'mokka_floor_index', help: 'Index of the last trimmed log.' },
-      ({ info }) => info.floor,
-    );
-    metrics.gauge(
-      { name: 'mokka_erasing', help: 'Whether this node is not done with an erasure.' },
-      ({ info, members }) => members.some(({ node, erasing }) => node === info.node && erasing !== undefined),
-    );
-  }
-
-  private measurePairs(): void {
-    const { metrics } = this;
-    metrics.gauge(
-      { name: 'mokka_pairs', help: 'Pairs that this node knows.' },
-      ({ info }) => info.pairs ?? 0,
-    );
-    metrics.gauge(
-      { name: 'mokka_pair_bytes', help: 'Bytes of the keys and values of the pairs that this node knows.' },
-      ({ info }) => info.pairBytes ?? 0,
-    );
-    metrics.counter(
-      { name: 'mokka_expiries_total', help: 'Deletes of expired pairs that this node appended as leader.' },
-      ({ expiries }) => expiries ?? 0,
-    );
-    metrics.counters(
-      {
-        name: 'mokka_transactions_refused_total',
-        help: 'Transactions with writes that failed at this node, by error code.',
-        labelNames: ['result'],
-      },
-      ({ refusedTransactions }) => (refusedTransactions === undefined ? [] : byError(refusedTransactions)),
-    );
-  }
-
-  private measurePeers(): void {
-    this.peerGauge(
-      'mokka_peer_connected',
-      'Whether this node has a link to the peer.',
-      ({ reachable }) => +reachable,
-    );
-    this.peerGauge(
-      'mokka_peer_behind_entries',
-      'Entries that the peer is behind the leader, as far as the leader knows.',
-      ({ behind }) => behind,
-    );
-    this.peerGauge(
-      'mokka_peer_clock_offset_seconds',
-      "The peer's wall clock minus this node's, accurate to within the network delay.",
-      ({ clockOffset }) => (clockOffset === null ? null : clockOffset / MS_PER_S),
-    );
-  }
-
-  /** The versions that the other members run, in a gauge that is always 1, and the cluster's level. */
-  private measurePrograms(): void {
-    this.metrics.gauge(
-      {
-        name: 'mokka_cluster_level',
-        help: "The cluster's level: 0 until it first uses a feature that earlier releases do not know.",
-      },
-      ({ info }) => info.level ?? 0,
-    );
-    this.metrics.gauges(
-      {
-        name: 'mokka_peer_info',
-        help: 'Always 1: the version that the peer runs, or ran at the last contact.',
-        labelNames: ['peer', 'version'],
-      },
-      ({ info, members }) =>
-        members
-          .filter(({ node }) => node !== info.node)
-          .map(({ node, version }) => ({
-            labels: { peer: String(node), version: version ?? 'unknown' },
-            value: 1,
-          })),
-    );
-  }
-
-  private measureProcess(): void {
-    const { metrics, eventLoopDelay } = this;
-    metrics.gauge(
-      { name: 'mokka_store_bytes', help: 'Total size of all files in the data directory.' },
-      ({ storeBytes }) => storeBytes,
-    );
-    metrics.gauge(
-      {
-        name: 'mokka_store_fill_ratio',
-        help: 'Fraction of its allowed disk space that the store uses. At 1 it refuses adds.',
-      },
-      ({ storeFill }) => storeFill,
-    );
-    metrics.gauge(
-      {
-        name: 'mokka_store_unindexed_segments',
-        help: 'Closed files of the log that lack a search index. Searches by key or prefix are slow there.',
-      },
-      ({ unindexedSegments = 0 }) => unindexedSegments,
-    );
-    metrics.gauge(
-      { name: 'mokka_disk_free_bytes', help: 'Free space available to this node on the disk of the log.' },
-      ({ freeBytes }) => freeBytes,
-    );
-    metrics.gauges(
-      {
-        name: 'mokka_http_certificate_expiry_timestamp_seconds',
-        help: 'When the HTTPS certificate expires, in seconds since 1970.',
-        labelNames: [],
-      },
-      () => {
-        const expiresAt = this.options.certificateExpiresAt?.() ?? null;
-        return expiresAt === null ? [] : [{ labels: {}, value: expiresAt / MS_PER_S }];
-      },
-    );
-    metrics.summary(
-      {
-        name: 'mokka_event_loop_delay_seconds',
-        help: 'Event loop delay. The quantiles cover the time since the previous scrape.',
-      },
-      () => eventLoopDelay.samples(),
-    );
-    const build: Labelled = { labels: { version: packageVersion(), node: process.version }, value: 1 };
-    metrics.gauges(
-      {
-        name: 'mokka_build_info',
-        help: 'Always 1: the versions of this package and of Node.js.',
-        labelNames: ['version', 'node'],
-      },
-      () => [build],
-    );
-  }
-
-  /** Adds a gauge with one value for each other member. Members for which `read` returns null have none. */
-  private peerGauge(name: string, help: string, read: (peer: MemberStatus) => number | null): void {
-    this.metrics.gauges({ name, help, labelNames: ['peer'] }, ({ info, members }) =>
-      members
-        .filter(({ node }) => node !== info.node)
-        .flatMap((peer) => {
-          const value = read(peer);
-          return value === null ? [] : [{ labels: { peer: String(peer.node) }, value }];
-        }),
-    );
   }
 }
 
-function addsByResult(adds: AddCounts): Labelled[] {
+const METRICS: readonly Metric<Snapshot>[] = [
+  gauge('mokka_has_leader', 'Whether this node knows a leader.', ({ info }) => info.leader !== null),
+  gauge('mokka_is_leader', 'Whether this node is the leader.', ({ info }) => info.state === 'leader'),
+  counter(
+    'mokka_leader_changes_total',
+    'Leader changes seen by this node. A leader that is elected again counts again.',
+    ({ leaderChanges }) => leaderChanges,
+  ),
+  gauge('mokka_term', 'The term of this node.', ({ info }) => info.currentTerm),
+  gauge(
+    'mokka_problem',
+    'Whether info reports a problem with this node or its cluster.',
+    ({ info }) => info.problem !== null,
+  ),
+
+  gauge(
+    'mokka_committed_index',
+    'Index of the last log that this node knows to be committed.',
+    ({ info }) => info.committedIndex,
+  ),
+  counter('mokka_adds_total', 'Finished adds at this node, by result: ok or the error code.', ({ adds }) =>
+    addsByResult(adds),
+  ),
+  histogram(
+    'mokka_add_duration_seconds',
+    'Latency of committed adds at this node, from request to response.',
+    ({ adds }) => durations(adds.committed),
+  ),
+  gauge('mokka_pending_adds', 'Adds in flight at this node.', ({ pendingAdds }) => pendingAdds),
+  histogram(
+    'mokka_journal_sync_duration_seconds',
+    "Time to write entries to this node's disk and sync them.",
+    ({ writes }) => durations(writes),
+  ),
+  gauge('mokka_followers', 'Readers that follow the log of this node.', ({ followers }) => followers),
+  counter('mokka_trims_total', 'Trims that this node has carried out.', ({ trims }) => trims ?? 0),
+  gauge('mokka_floor_index', 'Index of the last trimmed log.', ({ info }) => info.floor),
+  gauge('mokka_erasing', 'Whether this node is not done with an erasure.', ({ info, members }) =>
+    members.some(({ node, erasing }) => node === info.node && erasing !== undefined),
+  ),
+
+  gauge('mokka_pairs', 'Pairs that this node knows.', ({ info }) => info.pairs ?? 0),
+  gauge(
+    'mokka_pair_bytes',
+    'Bytes of the keys and values of the pairs that this node knows.',
+    ({ info }) => info.pairBytes ?? 0,
+  ),
+  counter(
+    'mokka_expiries_total',
+    'Deletes of expired pairs that this node appended as leader.',
+    ({ expiries }) => expiries ?? 0,
+  ),
+  counter(
+    'mokka_transactions_refused_total',
+    'Transactions with writes that failed at this node, by error code.',
+    ({ refusedTransactions }) => (refusedTransactions === undefined ? [] : byError(refusedTransactions)),
+  ),
+
+  peerGauge(
+    'mokka_peer_connected',
+    'Whether this node has a link to the peer.',
+    ({ reachable }) => reachable,
+  ),
+  peerGauge(
+    'mokka_peer_behind_entries',
+    'Entries that the peer is behind the leader, as far as the leader knows.',
+    ({ behind }) => behind,
+  ),
+  peerGauge(
+    'mokka_peer_clock_offset_seconds',
+    "The peer's wall clock minus this node's, accurate to within the network delay.",
+    ({ clockOffset }) => (clockOffset === null ? null : clockOffset / MS_PER_S),
+  ),
+
+  gauge(
+    'mokka_cluster_level',
+    "The cluster's level: 0 until it first uses a feature that earlier releases do not know.",
+    ({ info }) => info.level ?? 0,
+  ),
+  gauge(
+    'mokka_peer_info',
+    'Always 1: the version that the peer runs, or ran at the last contact.',
+    (snapshot) =>
+      peersOf(snapshot).map(({ node, version }) => ({
+        labels: { peer: String(node), version: version ?? 'unknown' },
+        value: 1,
+      })),
+  ),
+
+  gauge(
+    'mokka_store_bytes',
+    'Total size of all files in the data directory.',
+    ({ storeBytes }) => storeBytes,
+  ),
+  gauge(
+    'mokka_store_fill_ratio',
+    'Fraction of its allowed disk space that the store uses. At 1 it refuses adds.',
+    ({ storeFill }) => storeFill,
+  ),
+  gauge(
+    'mokka_store_unindexed_segments',
+    'Closed files of the log that lack a search index. Searches by key or prefix are slow there.',
+    ({ unindexedSegments = 0 }) => unindexedSegments,
+  ),
+  gauge(
+    'mokka_disk_free_bytes',
+    'Free space available to this node on the disk of the log.',
+    ({ freeBytes }) => freeBytes,
+  ),
+  gauge(
+    'mokka_http_certificate_expiry_timestamp_seconds',
+    'When the HTTPS certificate expires, in seconds since 1970.',
+    ({ expiresAt }) => (expiresAt === null ? null : expiresAt / MS_PER_S),
+  ),
+  summary(
+    'mokka_event_loop_delay_seconds',
+    'Event loop delay. The quantiles cover the time since the previous scrape.',
+    ({ delays }) => delays,
+  ),
+  gauge('mokka_build_info', 'Always 1: the versions of this package and of Node.js.', () => [
+    { labels: { version: packageVersion(), node: process.version }, value: 1 },
+  ]),
+
+  gauge('mokka_memory_resident_bytes', 'Resident memory of the process.', residentBytes),
+  gauge(
+    'mokka_memory_heap_bytes',
+    'Used part of the JavaScript heap.',
+    () => getHeapStatistics().used_heap_size,
+  ),
+  ...CONSUMER_METRICS,
+];
+
+function peersOf({ info, members }: Snapshot): MemberStatus[] {
+  return members.filter(({ node }) => node !== info.node);
+}
+
+function peerGauge(name: string, help: string, read: (peer: MemberStatus) => Value): Metric<Snapshot> {
+  return gauge(name, help, (snapshot) =>
+    peersOf(snapshot).map((peer) => ({ labels: { peer: String(peer.node) }, value: read(peer) })),
+  );
+}
+
+function addsByResult(adds: AddCounts): Sample[] {
   return [{ labels: { result: 'ok' }, value: adds.committed.cumulative.at(-1) ?? 0 }, ...byError(adds)];
 }
 
-function byError(counts: Pick<AddCounts, 'codes' | 'refusedWith'>): Labelled[] {
+function byError(counts: Pick<AddCounts, 'codes' | 'refusedWith'>): Sample[] {
   const codes = new Set([...ADD_ERRORS, ...counts.codes]);
   return [...codes].map((code) => ({ labels: { result: code }, value: counts.refusedWith(code) }));
-}
-
-function measureMemory(metrics: SnapshotMetrics<Snapshot>): void {
-  metrics.gauge(
-    { name: 'mokka_memory_resident_bytes', help: 'Resident memory of the process.' },
-    residentBytes,
-  );
-  metrics.gauge(
-    { name: 'mokka_memory_heap_bytes', help: 'Used part of the JavaScript heap.' },
-    () => getHeapStatistics().used_heap_size,
-  );
 }
 
 /** null if the system does not tell. On Linux that needs `/proc` and a free file descriptor. */

@@ -1,18 +1,10 @@
-/**
- * Declares the used modules of prom-client one by one. Importing the whole package would take 6 MB more
- * memory in each node.
- */
+/** Declares the used module of prom-client. Importing the whole package would take 6 MB more in each node. */
 declare module 'prom-client/lib/registry' {
-  import { Registry } from 'prom-client';
+  class Registry {
+    static readonly PROMETHEUS_CONTENT_TYPE: string;
+    /** Takes any object with the `get` of prom-client's own metrics. */
+    registerMetric(metric: { name: string; get(): object }): void;
+    metrics(): Promise<string>;
+  }
   export = Registry;
-}
-
-declare module 'prom-client/lib/gauge' {
-  import { Gauge } from 'prom-client';
-  export = Gauge;
-}
-
-declare module 'prom-client/lib/counter' {
-  import { Counter } from 'prom-client';
-  export = Counter;
 }
