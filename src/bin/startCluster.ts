@@ -19,7 +19,7 @@ import { dataDirectoryOf } from '../config/input/dataDirectory';
 import { DEMO_KEYS_NOTICE } from '../config/members/demoCluster';
 import { LISTEN_VARIABLES, readListenVariable } from '../config/members/listenAddress';
 import { memberNumbers } from '../config/members/Member';
-import { badConfig } from '../config/input/faults';
+import { badVariable } from '../config/input/faults';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { CLUSTER_STOP_MS_MAX } from '../limits/process';
 import { escapeControls } from '../text/escapeControls';
@@ -86,9 +86,7 @@ async function refuseTakenPorts(config: NodeConfig): Promise<void> {
   const { listenAddress, members } = config;
   const listen = listenAddress === undefined ? null : readListenVariable(listenAddress, members);
   if (listen !== null && listen.port !== null)
-    throw badConfig('environment', [
-      { path: LISTEN_VARIABLES, message: 'must have no port here, since three nodes cannot share one' },
-    ]);
+    throw badVariable(LISTEN_VARIABLES, 'must have no port here, since three nodes cannot share one');
   for (const [slot, { host, port }] of members.entries())
     if ((numbers[slot] ?? NODES) < NODES) await requireFreePort(listen?.host ?? host, port, listen !== null);
 }

@@ -5,13 +5,13 @@ import { escapeControls } from '../text/escapeControls';
 import { DEFAULT_SETTINGS, readClusterFile } from './clusterFile';
 import { demoKeys, demoMembers, isDemoKey } from './members/demoCluster';
 import { type Environment, type LogLevel, readEnvironment } from './environment';
-import { badConfig } from './input/faults';
+import { badVariable } from './input/faults';
 import { demoHttp, fileHttp } from './httpConfig';
 import type { HttpSettings } from './HttpSettings';
 import { keyFileName, readKeyFile } from './members/keyFile';
 import { shareAKey, type NodeKeys } from './members/keyPair';
 import { readListenVariable } from './members/listenAddress';
-import { memberNumbers, type Member, PORT_MAX } from './members/Member';
+import { memberNumbers, type Member, PORT_MAX, type ListedMembers } from './members/Member';
 import { requireWorkingDirectory } from './input/workingDirectory';
 
 /** The validated configuration of a node. */
@@ -67,10 +67,9 @@ export const DEFAULT_START_PORT = 2000;
 export function readConfig(env: NodeJS.ProcessEnv): NodeConfig {
   const environment = readEnvironment(env);
   requireWorkingDirectory(environment.dataDirectory);
-  const { index, clusterFile } = environment;
+  const { index, clusterFile, listenAddress } = environment;
   const cluster =
     clusterFile === undefined ? demoCluster(environment) : fileCluster(environment, clusterFile);
-  const { listenAddress } = environment;
   if (listenAddress !== undefined) readListenVariable(listenAddress, cluster.members);
   return {
     index,
@@ -83,18 +82,9 @@ export function readConfig(env: NodeJS.ProcessEnv): NodeConfig {
   };
 }
 
-type Cluster = Pick<
+type Cluster = Omit<
   NodeConfig,
-  | 'members'
-  | 'changed'
-  | 'keys'
-  | 'heartbeat'
-  | 'electionTimeout'
-  | 'http'
-  | 'whyNoHttp'
-  | 'retain'
-  | 'archive'
-  | 'storeBytesMax'
+  'index' | 'address' | 'listenAddress' | 'dataDirectory' | 'logLevel' | 'demo'
 >;
 
 function demoCluster(environment: Environment): Cluster {
@@ -102,12 +92,10 @@ function demoCluster(environment: Environment): Cluster {
   const keys = memberAt({ members: demoKeys() }, index);
   const startPortMax = PORT_MAX - demoKeys().length + 1;
   if (startPort < 1 || startPort > startPortMax)
-    throw badConfig('environment', [
-      {
-        path: 'START_PORT',
-        message: `must be 1 to ${startPortMax}, since node i listens on START_PORT + i (it is ${startPort})`,
-      },
-    ]);
+    throw badVariable(
+      'START_PORT',
+      `must be 1 to ${startPortMax}, since node i listens on START_PORT + i (it is ${startPort})`,
+    );
   const members = demoMembers(startPort);
   return {
     members,
@@ -146,12 +134,6 @@ function fileCluster(environment: Environment, clusterFile: string): Cluster {
   };
 }
 
-/** The members that a file or a configuration lists. */
-interface Listed<T> {
-  readonly members: readonly T[];
-  readonly changed?: ChangedCluster | null;
-}
-
 /** The advice when INDEX is higher than every member number in cluster.json. */
 const ADDED_SINCE =
   '; for a member that was added later, copy a current file, which npx mokka-cluster members --write FILE writes';
@@ -162,7 +144,7 @@ const ADDED_SINCE =
  * @param whenAbove ends the message for a number above all others
  * @throws StartError BAD_CONFIG when there is none.
  */
-function memberAt<T>(listed: Listed<T>, index: number, whenAbove = ''): T {
+function memberAt<T>(listed: ListedMembers<T>, index: number, whenAbove = ''): T {
   const { members, changed = null } = listed;
   const numbers = memberNumbers(listed);
   const member = members[numbers.indexOf(index)];
@@ -174,14 +156,14 @@ function memberAt<T>(listed: Listed<T>, index: number, whenAbove = ''): T {
       ? `must be ${allowed}: the cluster has ${size} (it is ${index})`
       : `must be the number of a member in cluster.json, ${numbers.join(', ')} (it is ${index})`;
   const end = index > Math.max(...numbers) ? whenAbove : '';
-  throw badConfig('environment', [{ path: 'INDEX', message: `${message}${end}` }]);
+  throw badVariable('INDEX', message + end);
 }
 
 function wrongKeyMessage(
   keyPath: string,
   clusterFile: string,
   keys: NodeKeys,
-  listed: Listed<Member>,
+  listed: ListedMembers<Member>,
   index: number,
 ): string {
   if (shareAKey(keys.publicKey, memberAt(listed, index).publicKey))

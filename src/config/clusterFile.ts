@@ -5,14 +5,12 @@ import { MEMBERS_LISTED_MAX, MEMBERS_MAX, MEMBER_NUMBER_MAX } from '../limits/co
 import { RULES_MAX } from '../limits/erasure';
 import { isReserved, RESERVED_PREFIX } from '../shared/consumers/records';
 import { KEY_BYTES_MAX } from '../shared/limits';
-import { httpFileSchema, httpPortSchema, type HttpFileSettings } from './httpConfig';
+import { httpFileSchema, httpPortSchema, type HttpOfFile } from './httpConfig';
 import { isDemoKey } from './members/demoCluster';
 import { type Fault, badConfig, strictFields, toFaults } from './input/faults';
 import { isPublicKey, PUBLIC_KEY_HEX_LENGTH, shareAKey } from './members/keyPair';
-import { buildMember, isLoopback, type Member, parseAddress } from './members/Member';
+import { buildMember, isLoopback, parseAddress } from './members/Member';
 import { parseJson, readTextFile } from './input/textFile';
-
-/** The format of a cluster.json: its schema, and the checks between its fields. */
 
 /** Shortest heartbeat, ms. Below it, timers and the sync of a vote take as long as the heartbeat itself. */
 const HEARTBEAT_MS_MIN = 10;
@@ -38,16 +36,9 @@ export interface ClusterSettings {
 }
 
 /** The content of a cluster.json. */
-export interface ClusterFile {
-  readonly members: readonly Member[];
-  /**
-   * The founders and the members' numbers, once the members have changed; null if `members` founded the
-   * cluster.
-   */
+export interface ClusterFile extends HttpOfFile {
   readonly changed: ChangedCluster | null;
   readonly settings: ClusterSettings;
-  /** The file's `settings.http`; null if it has none. */
-  readonly http: HttpFileSettings | null;
   /** The file's `settings.retain`; null if it has none, so that every log is kept. */
   readonly retain: Retain | null;
   /**
@@ -56,8 +47,6 @@ export interface ClusterFile {
   readonly archive: string | null;
   /** How many bytes of its disk each node's store may use for logs; null: all that is free. */
   readonly storeBytesMax: number | null;
-  /** HTTP ports of single members, in the order of `members`; null: the member uses the cluster's port. */
-  readonly httpPorts: readonly (number | null)[];
 }
 
 /** The timing of a cluster whose file sets none. */
@@ -86,7 +75,6 @@ const memberFields = {
 
 const FOUNDERS_ALLOWED = `must be the number of members that founded the cluster, 1 to ${MEMBERS_MAX}`;
 const FINGERPRINT_ALLOWED = 'must be the fingerprint of the founders, 64 hex digits';
-const VERSION_ALLOWED = 'must be a whole number of at least 1';
 
 /** `cluster` of a cluster.json that was written after the members have changed. */
 const clusterSchema = strictFields({
@@ -95,7 +83,7 @@ const clusterSchema = strictFields({
     .string(FINGERPRINT_ALLOWED)
     .toLowerCase()
     .regex(/^[0-9a-f]{64}$/, FINGERPRINT_ALLOWED),
-  version: z.int(VERSION_ALLOWED).min(1, VERSION_ALLOWED),
+  version: atLeast(1),
 });
 
 const NUMBER_ALLOWED = `must be the member's number, 0 to ${MEMBER_NUMBER_MAX}, in a file with cluster`;
@@ -127,7 +115,6 @@ const numberedMembersSchema = z
   .min(1, MEMBERS_LEAST)
   .max(MEMBERS_LISTED_MAX, `must have at most ${MEMBERS_LISTED_MAX} members, those being added included`);
 
-const heartbeatSchema = wholeMilliseconds(HEARTBEAT_MS_MIN, HEARTBEAT_MS_MAX);
 const electionTimeoutSchema = wholeMilliseconds(
   HEARTBEAT_MS_MIN * ELECTION_TIMEOUT_HEARTBEATS_MIN,
   ELECTION_TIMEOUT_MS_MAX,
@@ -165,37 +152,30 @@ const rulesSchema = z
   )
   .transform((rules) => Object.fromEntries(rules));
 
-/** `settings.retain` of a cluster.json. */
 const retainSchema = strictFields({
-  logs: atLeast(1).optional(),
-  bytes: atLeast(RETAIN_BYTES_MIN).optional(),
-  days: daysSchema.optional(),
-  prefixes: rulesSchema.optional(),
-}).refine((retain) => Object.values(retain).some((value) => value !== undefined), {
+  logs: atLeast(1).exactOptional(),
+  bytes: atLeast(RETAIN_BYTES_MIN).exactOptional(),
+  days: daysSchema.exactOptional(),
+  prefixes: rulesSchema.exactOptional(),
+}).refine((retain) => Object.keys(retain).length > 0, {
   error:
     'must have at least one of logs, bytes, days and prefixes; without settings.retain every log is kept',
 });
 
-/** `settings.storeBytesMax` of a cluster.json. */
-const storeBytesMaxSchema = atLeast(RETAIN_BYTES_MIN);
-
-/** The fault when {@link isRetainBelowMax} is false. */
-const RETAIN_BELOW_MAX = {
-  path: ['retain', 'bytes'],
-  error: 'must be less than settings.storeBytesMax: otherwise adds are refused before anything is trimmed',
-};
-
 const ARCHIVE_ALLOWED = 'must be the name of a directory';
 
 const settingsSchema = strictFields({
-  heartbeat: heartbeatSchema.default(DEFAULT_SETTINGS.heartbeat),
+  heartbeat: wholeMilliseconds(HEARTBEAT_MS_MIN, HEARTBEAT_MS_MAX).default(DEFAULT_SETTINGS.heartbeat),
   electionTimeout: electionTimeoutSchema.default(DEFAULT_SETTINGS.electionTimeout),
   http: httpFileSchema.optional(),
   retain: retainSchema.optional(),
   archive: z.string(ARCHIVE_ALLOWED).min(1, ARCHIVE_ALLOWED).optional(),
-  storeBytesMax: storeBytesMaxSchema.optional(),
+  storeBytesMax: atLeast(RETAIN_BYTES_MIN).optional(),
 })
-  .refine(isRetainBelowMax, RETAIN_BELOW_MAX)
+  .refine(({ retain, storeBytesMax = Infinity }) => (retain?.bytes ?? 0) < storeBytesMax, {
+    path: ['retain', 'bytes'],
+    error: 'must be less than settings.storeBytesMax: otherwise adds are refused before anything is trimmed',
+  })
   .refine((settings) => settings.electionTimeout >= settings.heartbeat * ELECTION_TIMEOUT_HEARTBEATS_MIN, {
     path: ['electionTimeout'],
     error:
@@ -210,8 +190,6 @@ const clusterFileSchema = strictFields({
 });
 
 const changedClusterFileSchema = clusterFileSchema.extend({ members: numberedMembersSchema });
-
-const hasClusterSchema = z.object({ cluster: z.unknown().refine((cluster) => cluster !== undefined) });
 
 /** Reads the members of a file that may have faults. Fields that cannot be read become null. */
 const readableMembersSchema = z
@@ -236,8 +214,15 @@ type ReadableMembers = z.infer<typeof readableMembersSchema>['members'];
  * @throws StartError BAD_CONFIG with all faults, each with the path of its field.
  */
 export function readClusterFile(path: string): ClusterFile {
-  const source = `cluster file ${JSON.stringify(path)}`;
-  return parseClusterFile(readTextFile(path, refusal(source)), source);
+  return parseClusterFile(clusterFileText(path), clusterFileSource(path));
+}
+
+export function clusterFileText(path: string): string {
+  return readTextFile(path, refusal(clusterFileSource(path)));
+}
+
+export function clusterFileSource(path: string): string {
+  return `cluster file ${JSON.stringify(path)}`;
 }
 
 /**
@@ -248,7 +233,8 @@ export function readClusterFile(path: string): ClusterFile {
  */
 export function parseClusterFile(text: string, source: string): ClusterFile {
   const content = parseJson(text, refusal(source));
-  const schema = hasClusterSchema.safeParse(content).success ? changedClusterFileSchema : clusterFileSchema;
+  const hasCluster = z.core.util.isObject(content) && 'cluster' in content;
+  const schema = hasCluster ? changedClusterFileSchema : clusterFileSchema;
   const parsed = schema.safeParse(content, { reportInput: true });
   const { members } = readableMembersSchema.parse(content);
   const faults = [
@@ -280,7 +266,7 @@ export function parseClusterFile(text: string, source: string): ClusterFile {
           },
     settings,
     http,
-    retain: retain === null ? null : retainOf(retain),
+    retain,
     archive,
     storeBytesMax,
     httpPorts: parsed.data.members.map(({ httpPort = null }) => httpPort),
@@ -294,27 +280,6 @@ function refusal(source: string): (reason: string) => StartError {
 function wholeMilliseconds(min: number, max: number): z.ZodType<number> {
   const allowed = `must be a whole number of ms from ${min} to ${max}`;
   return z.number(allowed).refine((ms) => Number.isInteger(ms) && ms >= min && ms <= max, allowed);
-}
-
-/** Whether `retain.bytes` is below the limit of the store. */
-function isRetainBelowMax({
-  retain,
-  storeBytesMax = Infinity,
-}: {
-  readonly retain?: z.infer<typeof retainSchema> | undefined;
-  readonly storeBytesMax?: number | undefined;
-}): boolean {
-  return (retain?.bytes ?? 0) < storeBytesMax;
-}
-
-/** Removes the fields that are undefined. */
-function retainOf({ logs, bytes, days, prefixes }: z.infer<typeof retainSchema>): Retain {
-  return {
-    ...(logs === undefined ? {} : { logs }),
-    ...(bytes === undefined ? {} : { bytes }),
-    ...(days === undefined ? {} : { days }),
-    ...(prefixes === undefined ? {} : { prefixes }),
-  };
 }
 
 function atLeast(min: number): z.ZodType<number> {
@@ -349,15 +314,17 @@ function duplicateFaults(members: ReadableMembers): Fault[] {
     );
     const faults: Fault[] = [];
     if (address !== null && sameAddress >= 0)
-      faults.push({ path: `members[${at}].address`, message: differ('address', sameAddress) });
+      faults.push({
+        path: `members[${at}].address`,
+        message: `must differ from members[${sameAddress}].address`,
+      });
     if (sameKey >= 0)
-      faults.push({ path: `members[${at}].publicKey`, message: differ('publicKey', sameKey) });
+      faults.push({
+        path: `members[${at}].publicKey`,
+        message: `must differ from members[${sameKey}].publicKey`,
+      });
     return faults;
   });
-}
-
-function differ(field: string, other: number): string {
-  return `must differ from members[${other}].${field}`;
 }
 
 /**

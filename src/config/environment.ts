@@ -10,7 +10,6 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 /** A node's environment variables, with defaults for most that are not set. */
 export interface Environment {
   readonly index: number;
-  /** START_PORT; undefined if it is not set. */
   readonly startPort: number | undefined;
   readonly dataDirectory: string;
   readonly logLevel: LogLevel | undefined;
@@ -18,7 +17,6 @@ export interface Environment {
   readonly keyFile: string | undefined;
   /** Where the node listens. It is not checked yet, because the allowed values depend on the members. */
   readonly listenAddress: string | undefined;
-  /** HTTP_PORT; undefined if it is not set. */
   readonly httpPort: number | 'off' | undefined;
 }
 
@@ -32,6 +30,9 @@ const WHOLE_NUMBER = /^(0|[1-9]\d*)$/;
 const PORT_OR_OFF = /^([1-9]\d{0,4}|off)$/;
 
 const INDEX_ALLOWED = "must be this node's number, such as INDEX=0 for the first member";
+const PORT_ALLOWED = `must be a port from 1 to ${PORT_MAX}, or off`;
+
+const word = z.string().trim();
 
 const environmentSchema = z
   .object({
@@ -40,45 +41,18 @@ const environmentSchema = z
         error: ({ input }) => (input === undefined ? `is not set: it ${INDEX_ALLOWED}` : 'must be a string'),
       })
       .trim()
-      .regex(WHOLE_NUMBER, {
-        error: (issue) => `${INDEX_ALLOWED} (it is ${quote(String(issue.input))})`,
-      }),
-    START_PORT: z
-      .string()
-      .trim()
-      .regex(WHOLE_NUMBER, {
-        error: (issue) => `must be the port of node 0, a whole number (it is ${quote(String(issue.input))})`,
-      })
-      .optional(),
+      .regex(WHOLE_NUMBER, showing(INDEX_ALLOWED)),
+    START_PORT: word.regex(WHOLE_NUMBER, showing('must be the port of node 0, a whole number')).optional(),
     DATA_DIR: directoryOrFile('directory').optional(),
-    LOG_LEVEL: z
-      .string()
-      .trim()
-      .pipe(
-        z.enum(LOG_LEVELS, {
-          error: (issue) => `must be one of ${LOG_LEVELS.join(', ')} (it is ${quote(String(issue.input))})`,
-        }),
-      )
-      .optional(),
+    LOG_LEVEL: word.pipe(z.enum(LOG_LEVELS, showing(`must be one of ${LOG_LEVELS.join(', ')}`))).optional(),
     CLUSTER_CONFIG: directoryOrFile('cluster.json').optional(),
     NODE_KEY_FILE: directoryOrFile('key file').optional(),
     MOKKA_LISTEN_ADDRESS: z.string().optional(),
     // For 0.8.0: its kubernetes.yaml sets this name.
     LISTEN_ADDRESS: z.string().optional(),
     // `system/v8Flags` reads it.
-    MOKKA_V8_FLAGS: z
-      .string()
-      .trim()
-      .regex(/^(on|off)$/, { error: (issue) => `must be on or off (it is ${quote(String(issue.input))})` })
-      .optional(),
-    HTTP_PORT: z
-      .string()
-      .trim()
-      .regex(PORT_OR_OFF, {
-        error: (issue) =>
-          `must be a port from 1 to ${PORT_MAX}, or off (it is ${quote(String(issue.input))})`,
-      })
-      .optional(),
+    MOKKA_V8_FLAGS: word.regex(/^(on|off)$/, showing('must be on or off')).optional(),
+    HTTP_PORT: word.regex(PORT_OR_OFF, showing(PORT_ALLOWED)).optional(),
   })
   .check(({ value, issues }) => {
     // If these variables were ignored, a node could run with another port or key than its user believes.
@@ -86,8 +60,7 @@ const environmentSchema = z
       issues.push(conflict('NODE_KEY_FILE', 'needs CLUSTER_CONFIG: without it the demo keys are used'));
     if (value.CLUSTER_CONFIG !== undefined && value.START_PORT !== undefined)
       issues.push(conflict('START_PORT', 'must be unset: the ports come from the CLUSTER_CONFIG file'));
-    if (Number(value.HTTP_PORT) > PORT_MAX)
-      issues.push(conflict('HTTP_PORT', `must be a port from 1 to ${PORT_MAX}, or off`));
+    if (Number(value.HTTP_PORT) > PORT_MAX) issues.push(conflict('HTTP_PORT', PORT_ALLOWED));
   });
 
 /**
@@ -111,6 +84,11 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     httpPort:
       data.HTTP_PORT === undefined || data.HTTP_PORT === 'off' ? data.HTTP_PORT : Number(data.HTTP_PORT),
   };
+}
+
+/** A message that ends with the refused value. */
+function showing(allowed: string): { error: (issue: { input?: unknown }) => string } {
+  return { error: ({ input }) => `${allowed} (it is ${quote(String(input))})` };
 }
 
 function directoryOrFile(what: string): z.ZodString {

@@ -1,11 +1,18 @@
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { z } from 'zod';
-import type { ChangedCluster } from '../api';
 import type { Environment } from './environment';
-import { badConfig, strictFields } from './input/faults';
+import { strictFields, badVariable } from './input/faults';
 import type { HttpSettings } from './HttpSettings';
-import { isLoopback, type Member, parseHost, PORT_MAX, listByNumber, memberNumbers } from './members/Member';
+import {
+  isLoopback,
+  type Member,
+  parseHost,
+  PORT_MAX,
+  listByNumber,
+  memberNumbers,
+  type ListedMembers,
+} from './members/Member';
 
 /** In the demo cluster node i serves HTTP on START_PORT + this + i. */
 export const HTTP_PORT_OFFSET = 100;
@@ -23,12 +30,16 @@ const UNSPECIFIED = ['0.0.0.0', '::'];
 
 const PORT_ALLOWED = `must be a port from 1 to ${PORT_MAX}`;
 
-/** An HTTP port in cluster.json. */
 export const httpPortSchema = z.int(PORT_ALLOWED).min(1, PORT_ALLOWED).max(PORT_MAX, PORT_ALLOWED);
 
 const HOST_ALLOWED = 'must be a name or an address of the machine, or 0.0.0.0 or :: for all of them';
 const ORIGIN_ALLOWED = 'must be an origin like https://example.org, without a path';
 const FILE_ALLOWED = 'must be the name of a file';
+
+const originSchema = z
+  .string(ORIGIN_ALLOWED)
+  .refine((text) => URL.parse(text)?.origin === text, ORIGIN_ALLOWED);
+const fileSchema = z.string(FILE_ALLOWED).min(1, FILE_ALLOWED);
 
 const hostSchema = z.string(HOST_ALLOWED).transform((text, context) => {
   const host = UNSPECIFIED.includes(text) ? text : parseHost(isIPv6(text) ? `[${text}]` : text);
@@ -41,44 +52,33 @@ const hostSchema = z.string(HOST_ALLOWED).transform((text, context) => {
 export const httpFileSchema = strictFields({
   port: httpPortSchema,
   host: hostSchema.default(LOOPBACK),
-  tls: strictFields({
-    cert: z.string(FILE_ALLOWED).min(1, FILE_ALLOWED),
-    key: z.string(FILE_ALLOWED).min(1, FILE_ALLOWED),
-  }).optional(),
+  tls: strictFields({ cert: fileSchema, key: fileSchema }).optional(),
   plain: z.boolean('must be true or false').default(false),
-  origins: z
-    .array(z.string(ORIGIN_ALLOWED).refine(isOrigin, ORIGIN_ALLOWED), 'must be a list of origins')
-    .default([]),
-  tokens: z.string(FILE_ALLOWED).min(1, FILE_ALLOWED).default(TOKENS_FILE_NAME),
+  origins: z.array(originSchema, 'must be a list of origins').default([]),
+  tokens: fileSchema.default(TOKENS_FILE_NAME),
 }).refine(({ host, tls, plain }) => isLoopback(host) || tls !== undefined || plain, {
   path: ['host'],
   error:
     'must be 127.0.0.1, ::1 or localhost without tls: others would see the tokens ("plain": true behind a proxy or in a container)',
 });
 
-/** `settings.http`, with its defaults filled in. */
-export type HttpFileSettings = z.infer<typeof httpFileSchema>;
-
 /** The parts of a cluster.json that concern HTTP. */
-interface HttpOfFile {
-  readonly members: readonly Member[];
-  readonly changed: ChangedCluster | null;
-  readonly http: HttpFileSettings | null;
+export interface HttpOfFile extends ListedMembers<Member> {
+  /** The file's `settings.http`; null if it has none. */
+  readonly http: z.infer<typeof httpFileSchema> | null;
+  /** HTTP ports of single members, in the order of `members`; null: the member uses the cluster's port. */
   readonly httpPorts: readonly (number | null)[];
 }
 
-/** Where a node serves HTTP. `whyNoHttp`: why it serves none although no user turned it off. */
-export interface NodeHttp {
-  readonly http: HttpSettings | null;
-  readonly whyNoHttp?: string;
-}
-
-/** HTTP settings of a demo node: only for this machine, with a token that all demo nodes accept. */
+/**
+ * HTTP settings of a demo node: only for this machine, with a token that all demo nodes accept. `whyNoHttp`
+ * says why it serves none although no user turned it off.
+ */
 export function demoHttp(
   { index, httpPort, dataDirectory }: Environment,
   members: readonly Member[],
   startPort: number,
-): NodeHttp {
+): { http: HttpSettings | null; whyNoHttp?: string } {
   if (httpPort === 'off') return { http: null };
   const isDefaultPort = httpPort === undefined;
   const first = httpPort ?? startPort + HTTP_PORT_OFFSET;
@@ -86,12 +86,10 @@ export function demoHttp(
   if (first > firstMax && isDefaultPort)
     return { http: null, whyNoHttp: `START_PORT + ${HTTP_PORT_OFFSET} is above ${firstMax}` };
   if (first > firstMax)
-    throw badConfig('environment', [
-      {
-        path: 'HTTP_PORT',
-        message: `must be 1 to ${firstMax}, since node i of the demo cluster listens on HTTP_PORT + i`,
-      },
-    ]);
+    throw badVariable(
+      'HTTP_PORT',
+      `must be 1 to ${firstMax}, since node i of the demo cluster listens on HTTP_PORT + i`,
+    );
   const http = {
     host: LOOPBACK,
     port: first + index,
@@ -138,12 +136,4 @@ export function fileHttp(
 /** The address of an HTTP server: `http://127.0.0.1:2100`, or with https. */
 export function httpAddress(hasTls: boolean, host: string, port: number): string {
   return `${hasTls ? 'https' : 'http'}://${isIPv6(host) ? `[${host}]` : host}:${port}`;
-}
-
-function isOrigin(text: string): boolean {
-  try {
-    return new URL(text).origin === text;
-  } catch {
-    return false;
-  }
 }

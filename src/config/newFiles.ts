@@ -1,16 +1,7 @@
-import {
-  closeSync,
-  fsyncSync,
-  lstatSync,
-  mkdirSync,
-  openSync,
-  rmdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, fsyncSync, mkdirSync, openSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isPresent } from '../system/files';
 
-/** A file that does not exist yet. */
 export interface NewFile {
   readonly path: string;
   readonly text: string;
@@ -42,25 +33,16 @@ export function writeNewFiles(directory: string, files: readonly NewFile[]): voi
       // 'wx' fails if another process has created the file since the check above.
       const descriptor = openSync(path, 'wx', mode);
       undo.push(() => rmSync(path));
-      writeAndClose(descriptor, text);
+      try {
+        writeFileSync(descriptor, text);
+        // Once others know a public key, its secret must survive a crash of the machine.
+        fsyncSync(descriptor);
+      } finally {
+        closeSync(descriptor);
+      }
     }
   } catch (thrown) {
     for (const step of undo.reverse()) step();
     throw thrown;
-  }
-}
-
-/** Whether anything exists at a path, even a symbolic link whose target is missing. */
-function isPresent(path: string): boolean {
-  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
-}
-
-/** Syncs the file: once others know a public key, its secret must survive a crash of the machine. */
-function writeAndClose(descriptor: number, text: string): void {
-  try {
-    writeFileSync(descriptor, text);
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
   }
 }

@@ -12,7 +12,6 @@ import { writeNewFiles } from './newFiles';
 /** How many digits of its public key name the key file of a new member, which has no number yet. */
 const NAME_DIGITS = 8;
 
-/** A member that the cluster is to add. */
 export interface NewMember {
   /** `tcp://host:port/publicKey` */
   readonly address: string;

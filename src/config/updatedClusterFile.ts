@@ -18,49 +18,26 @@ export function updatedClusterFile(
   previous: string | null,
   { members, version, founders }: ClusterMembers,
 ): string {
-  const { settings, httpPorts } = previous === null ? NOTHING_KEPT : keptOf(previous, founders.fingerprint);
+  const text = previous?.replace(/^\uFEFF/, '');
+  const file = text === undefined ? null : parseClusterFile(text, SOURCE);
+  if (file !== null && foundersOf(file).fingerprint !== founders.fingerprint)
+    throw badConfig(SOURCE, [{ path: '', message: 'is of another cluster: name the file of this one' }]);
+  // The settings are kept as they are written, without defaults.
+  const { settings } = JSON.parse(text ?? '{}') as { settings?: unknown };
+  const httpPorts = new Map(file?.members.map(({ publicKey }, at) => [publicKey, file.httpPorts[at]]));
   const hasChanged = version > 0;
-  const listed = [...members]
-    .sort((one, other) => one.node - other.node)
-    .map((member) => {
-      const publicKey = keyOf(member);
-      const httpPort = httpPorts.get(publicKey);
-      return {
-        ...(hasChanged ? { number: member.node } : {}),
-        address: endpointOf(member),
-        publicKey,
-        ...(httpPort === undefined ? {} : { httpPort }),
-      };
-    });
+  // JSON.stringify leaves out the fields that are undefined.
   const content = {
-    ...(hasChanged
-      ? { cluster: { founders: founders.size, fingerprint: founders.fingerprint, version } }
-      : {}),
-    members: listed,
-    ...(settings === undefined ? {} : { settings }),
+    cluster: hasChanged ? { founders: founders.size, fingerprint: founders.fingerprint, version } : undefined,
+    members: members
+      .toSorted((one, other) => one.node - other.node)
+      .map((member) => ({
+        number: hasChanged ? member.node : undefined,
+        address: endpointOf(member),
+        publicKey: keyOf(member),
+        httpPort: httpPorts.get(keyOf(member)) ?? undefined,
+      })),
+    settings,
   };
   return `${JSON.stringify(content, null, 2)}\n`;
-}
-
-/** The fields that a new cluster.json copies from the present one. */
-interface Kept {
-  /** The `settings` as written in the present file, without defaults; undefined if it has none. */
-  readonly settings?: unknown;
-  /** The members' own HTTP ports, by public key. */
-  readonly httpPorts: ReadonlyMap<string, number>;
-}
-
-const NOTHING_KEPT: Kept = { httpPorts: new Map() };
-
-function keptOf(previous: string, fingerprint: string): Kept {
-  const text = previous.replace(/^\uFEFF/, '');
-  const file = parseClusterFile(text, SOURCE);
-  if (foundersOf(file).fingerprint !== fingerprint)
-    throw badConfig(SOURCE, [{ path: '', message: 'is of another cluster: name the file of this one' }]);
-  const { settings } = JSON.parse(text) as { settings?: unknown };
-  const httpPorts = file.members.flatMap(({ publicKey }, position): [string, number][] => {
-    const port = file.httpPorts[position] ?? null;
-    return port === null ? [] : [[publicKey, port]];
-  });
-  return { settings, httpPorts: new Map(httpPorts) };
 }

@@ -10,7 +10,8 @@ import { type NewFile, writeNewFiles } from './newFiles';
 /** Name of the file that all nodes of a cluster share. */
 export const CLUSTER_FILE_NAME = 'cluster.json';
 
-const SHARED_FILE_MODE = 0o644;
+/** The mode of a new cluster.json. It has no secrets. */
+export const SHARED_FILE_MODE = 0o644;
 
 /** A new member, with its secrets. */
 export interface MemberWithKeys {
@@ -53,14 +54,10 @@ function clusterFiles(directory: string, members: readonly MemberWithKeys[]): Ne
     text: formatKeyFile(keys),
     mode: KEY_FILE_MODE,
   }));
-  const path = join(directory, CLUSTER_FILE_NAME);
-  return [...keyFiles, { path, text: formatClusterFile(members), mode: SHARED_FILE_MODE }];
-}
-
-function formatClusterFile(members: readonly MemberWithKeys[]): string {
-  const shared = members.map(({ host, port, keys }) => ({
+  const listed = members.map(({ host, port, keys }) => ({
     address: formatAddress(host, port),
     publicKey: keys.publicKey,
   }));
-  return `${JSON.stringify({ members: shared }, null, 2)}\n`;
+  const text = `${JSON.stringify({ members: listed }, null, 2)}\n`;
+  return [...keyFiles, { path: join(directory, CLUSTER_FILE_NAME), text, mode: SHARED_FILE_MODE }];
 }

@@ -1,17 +1,14 @@
 import { lstatSync, statSync } from 'node:fs';
 import type { ClusterMembers } from '../../api';
 import { replaceText, writing } from '../../system/Replacement';
-import { parseClusterFile } from '../../config/clusterFile';
+import { parseClusterFile, clusterFileText, clusterFileSource } from '../../config/clusterFile';
 import { badConfig, type Fault } from '../../config/input/faults';
-import { readTextFile } from '../../config/input/textFile';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { isDemoCluster } from '../../config/members/demoCluster';
 import { foundersOf } from '../../config/members/clusterFingerprint';
 import { updatedClusterFile } from '../../config/updatedClusterFile';
 import type { StartError } from '../../shared/errors';
-
-/** Mode of a new file. It has no secrets. */
-const SHARED_FILE_MODE = 0o644;
+import { SHARED_FILE_MODE } from '../../config/writeCluster';
 
 /**
  * Writes a cluster.json with these members. Its settings are those of the file itself, or, if that does not
@@ -28,29 +25,25 @@ export function writeClusterFile(path: string, members: ClusterMembers, inUse: s
   const present = writing(path, () => statSync(path, { throwIfNoEntry: false }) ?? null);
   if (present === null && writing(path, () => lstatSync(path, { throwIfNoEntry: false })) !== undefined)
     throw refused(path, 'is a link to a file that is missing: restore that file, or remove the link');
-  const written = present === null ? '' : textOf(path);
+  const written = present === null ? '' : clusterFileText(path);
   const text = updatedClusterFile(
     written.trim() === '' ? textInUse(path, members, inUse) : valid(path, written, members),
     members,
   );
   // Check the text before it is written. The next --write could not repair an invalid file, since it reads
   // the settings from there.
-  parseClusterFile(text, `${sourceOf(path)} was not written, because no node could read it`);
+  parseClusterFile(text, `${clusterFileSource(path)} was not written, because no node could read it`);
   return replaceText(path, text, SHARED_FILE_MODE);
 }
 
 /** The text of the cluster.json that CLUSTER_CONFIG names; null: the demo cluster runs without one. */
 function textInUse(path: string, members: ClusterMembers, inUse: string | undefined): string | null {
-  if (inUse !== undefined) return valid(inUse, textOf(inUse), members);
+  if (inUse !== undefined) return valid(inUse, clusterFileText(inUse), members);
   if (isDemoCluster(members.founders.fingerprint)) return null;
   throw refused(
     path,
     'has no settings yet, and CLUSTER_CONFIG is not set: set it to the cluster.json in use, whose settings are kept',
   );
-}
-
-function textOf(path: string): string {
-  return readTextFile(path, (reason) => refused(path, reason));
 }
 
 /**
@@ -60,7 +53,7 @@ function textOf(path: string): string {
  * @throws StartError BAD_CONFIG, which names the path
  */
 function valid(path: string, text: string, { founders, version }: ClusterMembers): string {
-  const file = parseClusterFile(text, sourceOf(path));
+  const file = parseClusterFile(text, clusterFileSource(path));
   if (foundersOf(file).fingerprint !== founders.fingerprint)
     throw refused(
       path,
@@ -75,9 +68,5 @@ function valid(path: string, text: string, { founders, version }: ClusterMembers
 }
 
 function refused(path: string, message: Fault['message']): StartError {
-  return badConfig(sourceOf(path), [{ path: '', message }]);
-}
-
-function sourceOf(path: string): string {
-  return `cluster file ${JSON.stringify(path)}`;
+  return badConfig(clusterFileSource(path), [{ path: '', message }]);
 }

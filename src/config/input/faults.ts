@@ -45,6 +45,10 @@ export function badConfig(source: string, faults: readonly Fault[]): StartError 
   return new StartError('BAD_CONFIG', escapeControls(`${source}: ${shown.join('; ')}`));
 }
 
+export function badVariable(name: string, message: string): StartError {
+  return badConfig('environment', [{ path: name, message }]);
+}
+
 /** A strict object: unknown fields are faults, and the message lists the allowed ones. */
 export function strictFields<Shape extends z.ZodRawShape>(shape: Shape): z.ZodObject<Shape, z.core.$strict> {
   const allowed = Object.keys(shape).join(', ');

@@ -5,8 +5,6 @@ import { CONFIG_FILE_BYTES_MAX } from '../../limits/config';
 import { closedFolderOf } from '../../system/closedFolder';
 import { jsonStringEnd } from '../../text/jsonStringEnd';
 
-/** Reads the text and JSON files that people write, with errors that name the line. */
-
 /**
  * The wait for a pipe given as --token-file or --ca, ms. Its writer may ask a person for a passphrase first.
  */
@@ -132,17 +130,11 @@ function attempt<T>(read: () => T, refuse: Refuse): T {
   }
 }
 
-/** A property name that a JSON object has twice, and the offset of its second occurrence. */
-interface RepeatedName {
-  readonly name: string;
-  readonly at: number;
-}
-
-/** The first name that occurs twice in one object of a valid JSON text; null: there is none. */
-export function findRepeatedName(text: string): RepeatedName | null {
+/** The first name that one object of a valid JSON text has twice, and the offset of its repeat; or null. */
+export function findRepeatedName(text: string): { name: string; at: number } | null {
   /** For each open object or list, the innermost last: the names of the object so far. */
   const open: Set<string>[] = [];
-  let last: RepeatedName | null = null;
+  let last: ReturnType<typeof findRepeatedName> = null;
   for (let at = 0; at < text.length; at++) {
     const token = text[at];
     if (token === '{' || token === '[') open.push(new Set());

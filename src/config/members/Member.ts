@@ -1,8 +1,6 @@
 import { BlockList, isIPv4, isIPv6 } from 'node:net';
 import type { ChangedCluster } from '../../api';
 
-/** A member of the cluster: its address, key and number. */
-
 /** One node of the cluster, as every node's configuration names it. */
 export interface Member {
   /** `tcp://host:port/<publicKey>`: the member's address in Mokka. An IPv6 host is in brackets. */
@@ -86,8 +84,8 @@ function canonicalIPv6(text: string): string | null {
 }
 
 /** The members of a configuration or a cluster.json. */
-interface ListedMembers {
-  readonly members: readonly unknown[];
+export interface ListedMembers<T = unknown> {
+  readonly members: readonly T[];
   /**
    * The founders and the members' numbers, once the members have changed; null if `members` founded the
    * cluster.

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { ClusterName, ChangedCluster } from '../../api';
+import type { ClusterName } from '../../api';
+import type { ListedMembers } from './Member';
 
 /**
  * Identifies a cluster by its members: sha256, in hex, over their public keys in any order. Addresses are not
@@ -18,10 +19,7 @@ export function clusterNameOf(publicKeys: readonly string[]): ClusterName {
 }
 
 /** The part of a cluster.json that says which cluster it describes. */
-export interface ClusterOfFile {
-  readonly members: readonly { readonly publicKey: string }[];
-  readonly changed?: ChangedCluster | null;
-}
+export type ClusterOfFile = ListedMembers<{ readonly publicKey: string }>;
 
 /**
  * The name of the cluster that a configuration or a cluster.json describes. Its fingerprint is the

@@ -19,7 +19,6 @@ export function keyFileName(index: number): string {
   return `node-${index}.key`;
 }
 
-/** Text of a key file. */
 export function formatKeyFile(keys: NodeKeys): string {
   return `${JSON.stringify({ secretKey: keys.secretKey })}\n`;
 }
@@ -33,9 +32,7 @@ export function formatKeyFile(keys: NodeKeys): string {
 export function readKeyFile(path: string): NodeKeys {
   const name = `key file ${JSON.stringify(path)}`;
   const refuse: Refuse = (reason) => new StartError('BAD_KEY', escapeControls(`${name} ${reason}`));
-  const text = readTextFile(path, refuse, (stats) => {
-    requireOwnersAlone(path, stats, refuse);
-  }).trim();
+  const text = readTextFile(path, refuse, (stats) => requireOwnersAlone(path, stats, refuse)).trim();
   const secretKey = text.startsWith('{')
     ? secretOf(parseJson(text, refuse, { isSecret: true }), refuse)
     : text;
