@@ -82,29 +82,21 @@ export interface BackupHead {
 /** The latest version of the backup format ({@link BackupHead}). Files of later versions are refused. */
 export const BACKUP_FORMAT = 8;
 
-/** The format versions that may have orders and erased entries. */
-const FORMAT_OF_ERASURES = 7;
-const FORMAT_OF_INCREMENTS_WITH_ERASURES = 8;
+/** The versions of the format, by what each has added. */
+const FORMAT = {
+  first: 1,
+  floor: 2,
+  receipts: 3,
+  pairs: 4,
+  transactions: 5,
+  increments: 6,
+  erasures: 7,
+  incrementsWithErasures: 8,
+};
 
-/** The format version of increments, and the first release that reads them. */
-const FORMAT_OF_INCREMENTS = 6;
-const RELEASE_OF_INCREMENTS = '0.8.0';
-
-/** The format version that added transactions. */
-const FORMAT_OF_TRANSACTIONS = 5;
-/** The format version that added pairs. */
-const FORMAT_OF_PAIRS = 4;
-/** The format version that added receipts. */
-const FORMAT_OF_RECEIPTS = 3;
-
-/** The version without receipts. */
-const FORMAT_WITHOUT_RECEIPTS = 2;
-
-/** The first release that reads version 3. */
+/** The first releases that read receipts and increments. */
 const RELEASE_OF_RECEIPTS = '0.3.0';
-
-/** The format version without floor and identity: its header ends after the last entry's hash. */
-const FORMAT_OF_WHOLE_LOGS = 1;
+const RELEASE_OF_INCREMENTS = '0.8.0';
 
 /** Length of the sha256 at the end of a backup, bytes. */
 export const CHECKSUM_BYTES = 32;
@@ -179,7 +171,7 @@ export function encodeHead(head: BackupHead): Buffer {
   const receipts = head.receipts?.bytes ?? Buffer.alloc(0);
   const plain = encodePlainHead(head);
   const { format, needs } = namingFormatOf(head);
-  if (receipts.length === 0 && format === FORMAT_OF_RECEIPTS) return plain;
+  if (receipts.length === 0 && format === FORMAT.receipts) return plain;
   plain.writeUInt16BE(format, FORMAT_AT);
   const release = Buffer.alloc(RELEASE_BYTES);
   release.write(needs, 'latin1');
@@ -198,19 +190,19 @@ export function encodeHead(head: BackupHead): Buffer {
 function namingFormatOf(head: BackupHead): { format: number; needs: string } {
   const { hasPairs, hasTransactions, hasErasures, isIncrement } = head;
   if (hasErasures === true) {
-    const format = isIncrement === true ? FORMAT_OF_INCREMENTS_WITH_ERASURES : FORMAT_OF_ERASURES;
+    const format = isIncrement === true ? FORMAT.incrementsWithErasures : FORMAT.erasures;
     return { format, needs: ERASURE_RELEASE };
   }
-  if (isIncrement === true) return { format: FORMAT_OF_INCREMENTS, needs: RELEASE_OF_INCREMENTS };
-  if (hasTransactions === true) return { format: FORMAT_OF_TRANSACTIONS, needs: TRANSACTIONS_RELEASE };
-  if (hasPairs === true) return { format: FORMAT_OF_PAIRS, needs: PAIRS_RELEASE };
-  return { format: FORMAT_OF_RECEIPTS, needs: RELEASE_OF_RECEIPTS };
+  if (isIncrement === true) return { format: FORMAT.increments, needs: RELEASE_OF_INCREMENTS };
+  if (hasTransactions === true) return { format: FORMAT.transactions, needs: TRANSACTIONS_RELEASE };
+  if (hasPairs === true) return { format: FORMAT.pairs, needs: PAIRS_RELEASE };
+  return { format: FORMAT.receipts, needs: RELEASE_OF_RECEIPTS };
 }
 
 function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }: BackupHead): Buffer {
   const bytes = Buffer.alloc(HEAD_BYTES);
   MAGIC.copy(bytes);
-  bytes.writeUInt16BE(FORMAT_WITHOUT_RECEIPTS, FORMAT_AT);
+  bytes.writeUInt16BE(FORMAT.floor, FORMAT_AT);
   bytes.writeUIntBE(entries, ENTRIES_AT, NUMBER_BYTES);
   bytes.writeUIntBE(logs, LOGS_AT, NUMBER_BYTES);
   bytes.write(clusterId, CLUSTER_AT, CLUSTER_BYTES, 'hex');
@@ -229,7 +221,7 @@ function encodePlainHead({ entries, logs, clusterId, headHash, floor, identity }
 export function decodeHead(file: HeadSource): BackupHead {
   const { path } = file;
   const format = readFormat(file);
-  if (format >= FORMAT_OF_RECEIPTS) file.takeUpTo(RELEASE_BYTES);
+  if (format >= FORMAT.receipts) file.takeUpTo(RELEASE_BYTES);
   const at = (field: number): number => field - ENTRIES_AT;
   const bytes = takeWhole(file, at(FLOOR_AT));
   const entries = bytes.readUIntBE(at(ENTRIES_AT), NUMBER_BYTES);
@@ -242,24 +234,20 @@ export function decodeHead(file: HeadSource): BackupHead {
     clusterId: bytes.toString('hex', at(CLUSTER_AT), at(HASH_AT)),
     headHash: bytes.toString('hex', at(HASH_AT), at(FLOOR_AT)),
   };
-  if (format === FORMAT_OF_WHOLE_LOGS) return { ...head, floor: GENESIS, identity: null };
-  const beginning = decodeBeginning(file);
-  if (format < FORMAT_OF_RECEIPTS) return { ...head, ...beginning };
-  const hasPairs = format >= FORMAT_OF_PAIRS;
-  const hasTransactions = format >= FORMAT_OF_TRANSACTIONS;
-  const hasErasures = format >= FORMAT_OF_ERASURES;
-  const erasures = { ...(hasErasures && { hasErasures }) };
-  const features = {
-    ...(hasPairs && { hasPairs }),
-    ...(hasTransactions && { hasTransactions }),
-    ...erasures,
-  };
+  if (format === FORMAT.first) return { ...head, floor: GENESIS, identity: null };
+  const begun = { ...head, ...decodeBeginning(file) };
+  if (format < FORMAT.receipts) return begun;
   const length = takeWhole(file, LENGTH_BYTES).readUInt32BE();
-  if (format === FORMAT_OF_INCREMENTS || format === FORMAT_OF_INCREMENTS_WITH_ERASURES)
-    return { ...head, ...beginning, ...erasures, isIncrement: true };
-  if (hasPairs && length === 0) return { ...head, ...beginning, ...features };
-  const receipts = decodeReceipts(file, length, beginning.floor);
-  return { ...head, ...beginning, receipts, ...features };
+  const common: BackupHead = format >= FORMAT.erasures ? { ...begun, hasErasures: true } : begun;
+  if (format === FORMAT.increments || format === FORMAT.incrementsWithErasures)
+    return { ...common, isIncrement: true };
+  const hasPairs = format >= FORMAT.pairs;
+  return {
+    ...common,
+    ...(hasPairs && { hasPairs }),
+    ...(format >= FORMAT.transactions && { hasTransactions: true }),
+    ...((!hasPairs || length > 0) && { receipts: decodeReceipts(file, length, begun.floor) }),
+  };
 }
 
 /** Reads the version of a backup, and refuses files that this release cannot read. */
@@ -274,7 +262,7 @@ function readFormat(file: HeadSource): number {
     );
   if (bytes.length < ENTRIES_AT) throw damagedBackup(path, `is truncated: it has ${bytes.length} bytes`);
   const format = bytes.readUInt16BE(FORMAT_AT);
-  if (format >= FORMAT_OF_WHOLE_LOGS && format <= BACKUP_FORMAT) return format;
+  if (format >= FORMAT.first && format <= BACKUP_FORMAT) return format;
   const release = releaseIn(file.takeUpTo(RELEASE_BYTES));
   if (!file.endsWithChecksum()) throw damagedBackup(path, 'is damaged: its checksum is wrong');
   throw new FileError('BACKUP_FOREIGN', `${path} ${writtenLater(release)}`);
@@ -291,25 +279,28 @@ function decodeReceipts(file: HeadSource, length: number, floor: LogPoint): Rece
   if (length > RECEIPTS_BYTES_MAX)
     throw damagedBackup(file.path, `is damaged: it claims to have receipts of ${length} bytes`);
   const bytes = takeWhole(file, length);
-  try {
+  return decoding(file.path, 'is damaged in its receipts:', () => {
     const receipts = Receipts.decode(bytes);
     if (receipts.last === floor.index && receipts.lastHash.equals(floor.bytes)) return receipts;
     throw new MalformedEntryError('they do not end with its floor');
-  } catch (error) {
-    if (!(error instanceof MalformedEntryError)) throw error;
-    throw damagedBackup(file.path, `is damaged in its receipts: ${error.message}`, error);
-  }
+  });
 }
 
 function decodeBeginning(file: HeadSource): Pick<BackupHead, 'floor' | 'identity'> {
-  const { path } = file;
   const bytes = takeWhole(file, HEAD_BYTES - FLOOR_AT);
   const identity = bytes.toString('hex', IDENTITY_AT - FLOOR_AT);
+  const floor = decoding(file.path, 'is damaged: it claims to begin after', () => decodePoint(bytes));
+  return { floor, identity: identity === NO_IDENTITY ? null : identity };
+}
+
+/** Turns a MalformedEntryError into BACKUP_DAMAGED. Its message follows the `reason`. */
+function decoding<T>(path: string, reason: string, decode: () => T): T {
   try {
-    return { floor: decodePoint(bytes), identity: identity === NO_IDENTITY ? null : identity };
+    return decode();
   } catch (error) {
-    if (!(error instanceof MalformedEntryError)) throw error;
-    throw damagedBackup(path, `is damaged: it claims to begin after ${error.message}`, error);
+    throw error instanceof MalformedEntryError
+      ? damagedBackup(path, `${reason} ${error.message}`, error)
+      : error;
   }
 }
 

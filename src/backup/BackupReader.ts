@@ -1,4 +1,4 @@
-import { entryHash, parseEntry, isOfErasure, isRunOrTtl, type Entry } from '../entry/Entry';
+import { parseEntry, isOfErasure, isRunOrTtl, type Entry, entryHashHex } from '../entry/Entry';
 import { HASH_BYTES, type LogPoint } from '../entry/LogPoint';
 import { MalformedEntryError, FileError } from '../shared/errors';
 import { LENGTH_BYTES, readEntryLength } from '../entry/entryFrames';
@@ -115,7 +115,7 @@ export class BackupReader {
 
   private checkEnd(last: LogPoint): void {
     const { file, head } = this;
-    if (entryHash(last).toString('hex') !== head.headHash || last.logNumber !== lastLogOf(head))
+    if (entryHashHex(last) !== head.headHash || last.logNumber !== lastLogOf(head))
       throw damagedBackup(file.path, 'is damaged: its last entry does not match its header');
     const checksum = file.digest();
     if (!file.take(CHECKSUM_BYTES).equals(checksum))

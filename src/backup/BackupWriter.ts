@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { FileError, invariant, toError } from '../shared/errors';
 import { FILE_MODE, writeWhole } from '../storage/directory/durableFile';
 import { syncDirectory } from '../system/files';
-import { entryHash, type Entry } from '../entry/Entry';
+import { type Entry, entryHashHex } from '../entry/Entry';
 import { endsRun } from '../entry/run';
 import { encodeHead, lastIndexOf, type BackupHead } from './BackupHead';
 import { encodeEntries } from '../entry/entryFrames';
@@ -83,7 +83,7 @@ export class BackupWriter {
   private finish(): void {
     const { path, partial, file, head, last } = this;
     invariant(
-      head !== null && last?.index === lastIndexOf(head) && entryHash(last).toString('hex') === head.headHash,
+      head !== null && last?.index === lastIndexOf(head) && entryHashHex(last) === head.headHash,
       () => `a backup of ${String(head?.entries)} entries ends at ${String(last?.index)}`,
     );
     invariant(endsRun(last), () => `a backup ends at ${last.index}, inside a run`);

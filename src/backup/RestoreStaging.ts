@@ -1,28 +1,27 @@
 import {
   accessSync,
   constants,
-  fsyncSync,
-  closeSync,
   lstatSync,
   mkdirSync,
-  openSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmdirSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { FileError, StartError, toError } from '../shared/errors';
-import { syncDirectory } from '../system/files';
+import { syncDirectory, isPresent } from '../system/files';
 import { DirectoryLock } from '../storage/directory/DirectoryLock';
-import { FILE_MODE, makeDirectory, writeWhole } from '../storage/directory/durableFile';
+import { FILE_MODE, makeDirectory } from '../storage/directory/durableFile';
 import { MARKER_NAME } from '../storage/directory/MarkerFile';
 import { JOURNAL_NAME } from '../storage/journal/Journal';
 import { RESERVE_NAME } from '../storage/room/DiskSpaceMonitor';
 import { RECEIPTS_FOLDER } from '../storage/receipts/ReceiptFiles';
 import { SEGMENTS_FOLDER } from '../storage/segments/Segments';
+import { codeOf, errorOf } from '../system/systemErrors';
 
 /** The file in a staging folder that shows that a restore made the folder. */
 const MARK_NAME = 'restore.mark';
@@ -61,7 +60,7 @@ export class RestoreStaging {
    * @throws FileError TARGET_EXISTS; StartError DATA_LOCKED; the system's errors.
    */
   static async open(directory: string): Promise<RestoreStaging> {
-    const inside = lstatSync(directory, { throwIfNoEntry: false }) !== undefined;
+    const inside = isPresent(directory);
     const building = inside ? join(directory, 'restoring') : `${directory}.restoring`;
     refuseData(directory, building);
     refuseForeign(building);
@@ -109,10 +108,9 @@ export class RestoreStaging {
         syncDirectory(dirname(directory));
       }
     } catch (cause) {
-      const { code, message }: NodeJS.ErrnoException = toError(cause);
       // A node has used the directory in the meantime.
-      if (code === 'ENOTEMPTY' || code === 'EEXIST' || code === 'ENOTDIR') throw targetExists(directory);
-      throw new FileError('FILE_FAILED', `cannot make ${directory}: ${message}`, { cause });
+      if (['ENOTEMPTY', 'EEXIST', 'ENOTDIR'].includes(codeOf(cause))) throw targetExists(directory);
+      throw new FileError('FILE_FAILED', `cannot make ${directory}: ${toError(cause).message}`, { cause });
     }
   }
 
@@ -125,20 +123,14 @@ export class RestoreStaging {
 
   private begin(): void {
     mkdirSync(this.building, { recursive: true });
-    const mark = openSync(join(this.building, MARK_NAME), 'w', FILE_MODE);
-    try {
-      writeWhole(mark, Buffer.from(MARK), null);
-      fsyncSync(mark);
-    } finally {
-      closeSync(mark);
-    }
+    writeFileSync(join(this.building, MARK_NAME), MARK, { mode: FILE_MODE, flush: true });
     this.removeUnfinished();
     makeDirectory(this.built);
   }
 
   private removeUnfinished(): void {
     rmSync(this.built, { recursive: true, force: true });
-    if (!this.inside || isThere(join(this.directory, MARKER_NAME))) return;
+    if (!this.inside || isPresent(join(this.directory, MARKER_NAME))) return;
     // A killed restore may have moved these files here. It moves the marker last, and no node uses a
     // directory without it.
     for (const name of readdirSync(this.directory).filter(isStoreName))
@@ -189,8 +181,8 @@ async function acquire(directory: string): Promise<DirectoryLock> {
     return await DirectoryLock.acquire(directory);
   } catch (error) {
     // The system also reports EACCES for a socket in a removed folder.
-    const isGone =
-      ['ENOENT', 'EACCES'].includes(codeOf(error)) && (!isThere(directory) || isWritable(directory));
+    const isWritable = errorOf(() => accessSync(directory, constants.W_OK | constants.X_OK)) === null;
+    const isGone = ['ENOENT', 'EACCES'].includes(codeOf(error)) && (!isPresent(directory) || isWritable);
     if (error instanceof StartError || !isGone) throw error;
     throw new StartError(
       'DATA_LOCKED',
@@ -205,9 +197,9 @@ async function acquire(directory: string): Promise<DirectoryLock> {
  * count.
  */
 function refuseData(directory: string, building: string): void {
-  if (lstatSync(directory, { throwIfNoEntry: false }) === undefined) return;
-  if (!isDirectory(directory)) throw targetExists(directory);
-  const wasBegun = isThere(join(building, MARK_NAME)) && !isThere(join(directory, MARKER_NAME));
+  if (!isPresent(directory)) return;
+  if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true) throw targetExists(directory);
+  const wasBegun = isPresent(join(building, MARK_NAME)) && !isPresent(join(directory, MARKER_NAME));
   const isFree = (name: string): boolean =>
     name === OF_NEW_DISK ||
     LOCK.test(name) ||
@@ -234,29 +226,7 @@ function refuseForeign(building: string): void {
 /** Whether a folder has the file MARK_NAME, which a restore writes. A crash may have truncated that file. */
 function isMarked(building: string): boolean {
   const mark = join(building, MARK_NAME);
-  return isThere(mark) && lstatSync(mark).isFile() && MARK.startsWith(readFileSync(mark, 'utf8'));
-}
-
-function codeOf(error: unknown): string {
-  const { code }: NodeJS.ErrnoException = toError(error);
-  return code ?? '';
-}
-
-function isThere(path: string): boolean {
-  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
-}
-
-function isDirectory(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-}
-
-function isWritable(path: string): boolean {
-  try {
-    accessSync(path, constants.W_OK | constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+  return isPresent(mark) && lstatSync(mark).isFile() && MARK.startsWith(readFileSync(mark, 'utf8'));
 }
 
 function targetExists(directory: string): FileError {

@@ -12,12 +12,13 @@
  * FIRST and LAST are Raft's indexes, and HASH begins the last entry's hash. So equal names have equal
  * entries. Two runs at once may write ranges that overlap. All other names are ignored.
  */
-import { lstatSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { FileError, toError } from '../shared/errors';
 import { indexName } from '../storage/indexName';
 import { damagedBackup, lastIndexOf, type BackupHead } from './BackupHead';
 import { BackupReader } from './BackupReader';
+import { isPresent } from '../system/files';
 
 const SERIES_DIGITS = 6;
 const SERIES_NAME = /^\d{6,}$/;
@@ -49,7 +50,7 @@ export class Series {
       return files.length === 0 ? null : new Series(path, files);
     } catch (cause) {
       const { code, message }: NodeJS.ErrnoException = toError(cause);
-      const isRemoved = code === 'ENOENT' && lstatSync(path, { throwIfNoEntry: false }) === undefined;
+      const isRemoved = code === 'ENOENT' && !isPresent(path);
       if (isRemoved || code === 'ENOTDIR') return null;
       return new Series(path, new FileError('FILE_FAILED', `cannot read ${path}: ${message}`, { cause }));
     }

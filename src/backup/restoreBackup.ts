@@ -37,7 +37,6 @@ export interface RestoredMembers {
   readonly members: readonly Pick<RegisteredMember, 'number' | 'address'>[];
 }
 
-/** The options of a restore. */
 export interface RestoreOptions {
   /** The path of the backup file, or a series. */
   readonly file: Backup;

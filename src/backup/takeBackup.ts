@@ -16,7 +16,6 @@ import { MissingPairs } from './MissingPairs';
  */
 export const BACKUP_TRIES_MAX = 5;
 
-/** A backup that was written. */
 export interface TakenBackup extends BackupHead, CheckedPairs {
   /** The term of the backup's last entry. */
   readonly lastTerm: number;

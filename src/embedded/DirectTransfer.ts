@@ -76,12 +76,12 @@ class DirectRequest extends Readable implements Incoming {
 
 class DirectAnswer extends Writable implements Outgoing {
   readonly socket = NO_CONNECTION;
-  readonly head: Promise<AnswerHead>;
+  private readonly sending = Promise.withResolvers<AnswerHead>();
+  readonly head = this.sending.promise;
   readonly flushHeaders = NOTHING;
   readonly writeContinue = NOTHING;
   headersSent = false;
   private readonly headers: OutgoingHttpHeaders = {};
-  private sendHead: (head: AnswerHead) => void = NOTHING;
   /** The part of the body that the client has not taken yet. */
   private text = '';
   /** Lets the route write more; null if it need not wait. */
@@ -90,10 +90,7 @@ class DirectAnswer extends Writable implements Outgoing {
 
   constructor() {
     super({ decodeStrings: false });
-    this.head = new Promise((resolve, reject) => {
-      this.sendHead = resolve;
-      this.once('close', () => (this.headersSent ? this.wake() : reject(cutShort())));
-    });
+    this.once('close', () => (this.headersSent ? this.wake() : this.sending.reject(cutShort())));
   }
 
   setHeader(name: string, value: string): void {
@@ -103,7 +100,7 @@ class DirectAnswer extends Writable implements Outgoing {
   writeHead(status: number, more?: OutgoingHttpHeaders): this {
     const headers = Object.assign(this.headers, more);
     this.headersSent = true;
-    this.sendHead({ status, localPort: PORT, header: (name) => headers[name]?.toString() ?? null });
+    this.sending.resolve({ status, localPort: PORT, header: (name) => headers[name]?.toString() ?? null });
     return this;
   }
 

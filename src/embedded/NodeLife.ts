@@ -8,18 +8,14 @@ import type { ElectionLogger } from '../mokka/election/ElectionNode';
  * with its own process. A failure also runs the whole shutdown.
  */
 export class NodeLife {
+  private readonly ending = Promise.withResolvers<void>();
   /** Settles when all callbacks of {@link onStop} have run. It rejects with the first failure. */
-  readonly closed: Promise<void>;
+  readonly closed = this.ending.promise;
   private readonly steps: (() => Promise<void> | void)[] = [];
   private stopping: Promise<void> | null = null;
   private failure: Error | null = null;
-  private settle: () => void = () => undefined;
 
-  constructor(private readonly logger: ElectionLogger) {
-    this.closed = new Promise((resolve, reject) => {
-      this.settle = () => (this.failure === null ? resolve() : reject(this.failure));
-    });
-  }
+  constructor(private readonly logger: ElectionLogger) {}
 
   /** Adds a callback for the shutdown. It runs before those that were added earlier. */
   onStop(step: () => Promise<void> | void): void {
@@ -44,7 +40,8 @@ export class NodeLife {
     // The async wrapper defers a synchronous throw. Otherwise `fail` would call `stop` before `stopping` is
     // set, and the steps would run twice.
     for (const step of this.steps) await (async () => step())().catch((thrown: unknown) => this.fail(thrown));
-    this.settle();
+    if (this.failure === null) this.ending.resolve();
+    else this.ending.reject(this.failure);
   }
 }
 

@@ -11,9 +11,6 @@ import { Stderr } from './Stderr';
  */
 const SAME_SIGNAL_MS = 500;
 
-/** A cleanup function that runs when the process shuts down. */
-type StopStep = () => Promise<void> | void;
-
 /**
  * Ends the process, in one of two ways.
  *
@@ -25,7 +22,7 @@ type StopStep = () => Promise<void> | void;
  * {@link fail} ends the process at once, with the error's status and one line on stderr.
  */
 export class ProcessLife {
-  private readonly steps: StopStep[] = [];
+  private readonly steps: (() => Promise<void> | void)[] = [];
   private stopping = false;
   private firstSignalAt: number | null = null;
   private report: (error: Error) => void = () => undefined;
@@ -53,7 +50,7 @@ export class ProcessLife {
   }
 
   /** Adds a cleanup function for a clean shutdown. It runs before those that were added earlier. */
-  beforeExit(step: StopStep): void {
+  beforeExit(step: () => Promise<void> | void): void {
     this.steps.unshift(step);
   }
 
@@ -112,9 +109,10 @@ export function watchNpm(onGone: () => void): void {
 
 /** The pids of this process, its parent and so on, up to npm. If they cannot be read, only the first two. */
 export function chainToNpm(): number[] {
+  // npm itself does not have this variable.
   const script = `npm_lifecycle_event=${process.env['npm_lifecycle_event'] ?? ''}`;
   const chain = [process.pid, process.ppid];
-  for (let last = process.ppid; isPartOf(script, last);) {
+  for (let last = process.ppid; environmentOf(last)?.includes(script) === true;) {
     const parent = parentOf(last);
     if (parent === null || parent <= 1) break;
     chain.push(parent);
@@ -132,9 +130,4 @@ function isUnbroken(chain: readonly number[]): boolean {
     const parent = parentOf(pid);
     return parent === null || parent === chain[at + 1];
   });
-}
-
-/** Whether a process belongs to this npm script. npm itself does not. */
-function isPartOf(script: string, pid: number): boolean {
-  return environmentOf(pid)?.includes(script) === true;
 }

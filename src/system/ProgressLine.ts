@@ -80,6 +80,11 @@ export function grouped(number: number): string {
   return Math.round(number).toLocaleString('en-US');
 }
 
+/** A count with its noun, as in `1 log` and `1,000 logs`. */
+export function counted(count: number, noun: string): string {
+  return `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
 function describeSeconds(seconds: number): string {
   if (seconds < 2 * MINUTE_S) return `${Math.ceil(seconds)} s`;
   if (seconds < 2 * HOUR_S) return `${Math.ceil(seconds / MINUTE_S)} min`;

@@ -18,7 +18,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { FileError, toError } from '../shared/errors';
-import { isMissing } from './systemErrors';
+import { isMissing, errorOf } from './systemErrors';
 import { syncDirectory } from './files';
 
 /** The suffix of a draft, which is the temporary file with a file's next content. */
@@ -129,11 +129,12 @@ export function writing<T>(path: string, step: () => T): T {
   try {
     return step();
   } catch (thrown) {
-    const { message } = toError(thrown);
-    throw new FileError('FILE_FAILED', `${JSON.stringify(path)} was not written: ${message}`, {
-      cause: thrown,
-    });
+    throw notWritten(path, toError(thrown));
   }
+}
+
+export function notWritten(path: string, cause: Error): FileError {
+  return new FileError('FILE_FAILED', `${JSON.stringify(path)} was not written: ${cause.message}`, { cause });
 }
 
 /**
@@ -159,9 +160,6 @@ function keepAccess(file: number, { uid, gid, mode }: Stats): void {
 function giveToOwnerOf(directory: string, file: number): void {
   const { uid, gid } = statSync(directory);
   if (uid === 0 || fstatSync(file).uid !== 0) return;
-  try {
-    fchownSync(file, uid, gid);
-  } catch {
-    // Root in a container may lack the right to change owners. The file then belongs to root.
-  }
+  // Root in a container may lack the right to change owners. The file then belongs to root.
+  errorOf(() => fchownSync(file, uid, gid));
 }

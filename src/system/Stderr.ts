@@ -10,7 +10,6 @@ export class Stderr {
 
   constructor(readonly stream: NodeJS.WriteStream) {}
 
-  /** Writes a line. */
   writeLine(text: string): void {
     if (this.writeAbove === null) writeOrDrop(this.stream, `${text}\n`);
     else this.writeAbove(text);

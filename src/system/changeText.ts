@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { draftsOf, Replacement, targetOf, writing } from './Replacement';
+import { draftsOf, Replacement, targetOf, writing, notWritten } from './Replacement';
 
 /**
  * How long, in ms, a process may hold the lock of the token file before another one takes it. A change takes
@@ -53,9 +53,8 @@ export async function changeText(path: string, mode: number, next: () => string)
     // The pause is random, so that two processes that have collided do not collide again.
     await pause(Math.random() * FILE_LOCK_POLL_MS);
   }
-  writing(path, () => {
-    throw new Error(`other processes have been changing it for ${FILE_LOCK_WAIT_MS_MAX / 1000} s: try again`);
-  });
+  const seconds = FILE_LOCK_WAIT_MS_MAX / 1000;
+  throw notWritten(path, new Error(`other processes have been changing it for ${seconds} s: try again`));
 }
 
 /**
@@ -65,10 +64,7 @@ export async function changeText(path: string, mode: number, next: () => string)
 function isFree(target: string, firstSeen: Map<string, number>, heldMs: number): boolean {
   const drafts = draftsOf(target);
   const now = performance.now();
-  for (const draft of drafts) {
-    const since = firstSeen.get(draft) ?? now;
-    firstSeen.set(draft, since);
-    if (now - since >= heldMs) rmSync(draft, { force: true });
-  }
+  for (const draft of drafts)
+    if (now - firstSeen.getOrInsert(draft, now) >= heldMs) rmSync(draft, { force: true });
   return drafts.length === 0;
 }

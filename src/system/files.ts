@@ -1,4 +1,4 @@
-import { closeSync, fsync, fsyncSync, openSync, type Stats } from 'node:fs';
+import { closeSync, fsync, fsyncSync, openSync, type Stats, lstatSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { IS_WINDOWS } from './platform';
 
@@ -25,6 +25,11 @@ export const GROUP_AND_OTHERS = 0o077;
  */
 export function isPrivate({ uid, mode }: Stats): boolean {
   return !HAS_FILE_MODES || (uid === process.geteuid?.() && (mode & GROUP_AND_OTHERS) === 0);
+}
+
+/** Whether anything exists at a path, even a symbolic link whose target is missing. */
+export function isPresent(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
 /** Syncs a directory, so that the creation, renaming and removal of its files survive a crash. */

@@ -11,9 +11,8 @@ import { lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { toError } from '../shared/errors';
 import { isPrivate } from './files';
-import { errorOf } from './systemErrors';
+import { errorOf, codeOf } from './systemErrors';
 import { unshared } from './unshared';
 
 /**
@@ -90,7 +89,7 @@ async function endOffer(path: string): Promise<boolean> {
     await once(socket, 'end', { signal: AbortSignal.timeout(PORT_LEFT_MS_MAX) });
     return true;
   } catch (thrown) {
-    const { code }: NodeJS.ErrnoException = toError(thrown);
+    const code = codeOf(thrown);
     if (code === 'ECONNREFUSED') rmSync(path, { force: true });
     return code !== 'ABORT_ERR';
   } finally {
@@ -102,11 +101,7 @@ async function endOffer(path: string): Promise<boolean> {
 function removeOffersOfTheDead(folder: string): void {
   for (const name of readdirSync(folder)) {
     const [, pid] = name.split('-');
-    try {
-      process.kill(Number(pid), 0);
-    } catch {
-      rmSync(join(folder, name), { force: true });
-    }
+    if (errorOf(() => process.kill(Number(pid), 0)) !== null) rmSync(join(folder, name), { force: true });
   }
 }
 

@@ -1,18 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const NAME = 'mokka-cluster';
-
-interface Manifest {
-  readonly name: string;
-  readonly version: string;
-}
-
 /**
  * The cached package.json. It is read only once, because later the file may be that of an upgrade, or the
  * process may have no free file descriptor.
  */
-let manifest: Manifest | undefined;
+let manifest: { name: string; version: string } | undefined;
 
 /** The version of this package, as in package.json; `unknown` in a bundle. */
 export function packageVersion(): string {
@@ -25,14 +18,11 @@ export function packageVersion(): string {
  */
 export function runningRelease(): string | null {
   try {
-    const { name, version } = readManifest();
-    return name === NAME ? version : null;
+    manifest ??= JSON.parse(
+      readFileSync(join(__dirname, '..', '..', 'package.json'), 'utf8'),
+    ) as typeof manifest;
+    return manifest?.name === 'mokka-cluster' ? manifest.version : null;
   } catch {
     return null;
   }
-}
-
-function readManifest(): Manifest {
-  manifest ??= JSON.parse(readFileSync(join(__dirname, '..', '..', 'package.json'), 'utf8')) as Manifest;
-  return manifest;
 }

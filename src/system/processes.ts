@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { IS_WINDOWS } from './platform';
+import { codeOf, errorOf } from './systemErrors';
 
 /**
  * How often /proc is listed at most to find the processes of a session. One listing misses the child of a
@@ -29,7 +30,11 @@ export interface LiveProcess {
  * cannot be read.
  */
 export function processFile(pid: number | 'self', name: string): string | null {
-  return readOr(pid, name, () => null);
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
+  } catch {
+    return null;
+  }
 }
 
 /** The environment variables with which a process was started, as `NAME=value`. */
@@ -44,10 +49,11 @@ export function environmentOf(pid: number): readonly string[] | null {
 export function parentOf(pid: number): number | null {
   // Windows keeps the pid of a parent that has ended.
   if (pid === process.pid) return IS_WINDOWS && !isRunning(process.ppid) ? 0 : process.ppid;
-  const stat = readOr(pid, 'stat', (code) => (code === 'ENOENT' || code === 'ESRCH' ? 'ended' : null));
-  if (stat === null) return null;
-  if (stat === 'ended') return existsSync('/proc/self') ? 0 : null;
-  return parseStat(stat).parent;
+  try {
+    return parseStat(readFileSync(`/proc/${pid}/stat`, 'latin1')).parent;
+  } catch (thrown) {
+    return ['ENOENT', 'ESRCH'].includes(codeOf(thrown)) && existsSync('/proc/self') ? 0 : null;
+  }
 }
 
 /** A process; null when it cannot be read, or has ended. A zombie has ended. */
@@ -96,22 +102,6 @@ function parseStat(stat: string): LiveProcess & { parent: number; isZombie: bool
 
 /** Whether a process with this pid exists, including other users' processes. */
 export function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-}
-
-function readOr<T>(
-  pid: number | 'self',
-  name: string,
-  otherwise: (code: string | undefined) => T,
-): string | T {
-  try {
-    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
-  } catch (error) {
-    return otherwise((error as NodeJS.ErrnoException).code);
-  }
+  const error = errorOf(() => process.kill(pid, 0));
+  return error === null || codeOf(error) === 'EPERM';
 }

@@ -3,10 +3,15 @@ import { devNull } from 'node:os';
 import { StartError, toError } from '../shared/errors';
 import { escapeControls } from '../text/escapeControls';
 
+/** The code of an error of the system, such as ENOENT; '' for other errors. */
+export function codeOf(thrown: unknown): string {
+  const { code = '' }: NodeJS.ErrnoException = toError(thrown);
+  return code;
+}
+
 /** Whether an error of the system says that this process, or its machine, has no free file descriptor. */
 export function lacksDescriptors(thrown: unknown): boolean {
-  const { code }: NodeJS.ErrnoException = toError(thrown);
-  return code === 'EMFILE' || code === 'ENFILE';
+  return ['EMFILE', 'ENFILE'].includes(codeOf(thrown));
 }
 
 /** Runs work in a place where nobody would catch its error. Returns that error, or null. */
@@ -21,13 +26,9 @@ export function errorOf(work: () => void): Error | null {
 
 /** For `info`: a warning if this process cannot open a file now; else null. */
 export function descriptorWarning(): string | null {
-  try {
-    closeSync(openSync(devNull, 'r'));
-    return null;
-  } catch (thrown) {
-    if (!lacksDescriptors(thrown)) return null;
-    return 'This node has no free file descriptor, so it cannot make or accept connections. Raise the limit (ulimit -n, or LimitNOFILE of the service), or let clients open fewer connections.';
-  }
+  const error = errorOf(() => closeSync(openSync(devNull, 'r')));
+  if (error === null || !lacksDescriptors(error)) return null;
+  return 'This node has no free file descriptor, so it cannot make or accept connections. Raise the limit (ulimit -n, or LimitNOFILE of the service), or let clients open fewer connections.';
 }
 
 /** The parts of an error's advice when a node cannot listen. */
@@ -51,7 +52,6 @@ export function notBound({ where, taken, setting }: ListenAdvice, error: NodeJS.
   return cannotListen(where, whyNot(setting, error), error);
 }
 
-/** The error CANNOT_LISTEN with this reason. */
 export function cannotListen(where: string, why: string, cause: Error): StartError {
   return new StartError('CANNOT_LISTEN', escapeControls(`cannot listen ${where}: ${why}`), { cause });
 }
@@ -67,6 +67,5 @@ function whyNot(setting: string, error: NodeJS.ErrnoException): string {
 
 /** Whether an error means that there is no such file. */
 export function isMissing(error: unknown): boolean {
-  const { code }: NodeJS.ErrnoException = toError(error);
-  return code === 'ENOENT';
+  return codeOf(error) === 'ENOENT';
 }

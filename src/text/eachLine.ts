@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { LineReader, type InputLine } from './LineReader';
+import { LineReader } from './LineReader';
 
 /**
  * Calls `take` with each line of a stream, as {@link LineReader} splits them. readline is not used, because
@@ -9,7 +9,8 @@ import { LineReader, type InputLine } from './LineReader';
 export function eachLine(stream: Readable, take: (line: string) => void, lineMax = Infinity): void {
   const reader = new LineReader(lineMax);
   const takeAll = (): void => {
-    for (let line = reader.next(); line !== null; line = reader.next()) take(textOf(line));
+    for (let line = reader.next(); line !== null; line = reader.next())
+      take(typeof line === 'string' ? line : line.head);
   };
   stream.on('data', (chunk: Buffer) => {
     reader.push(chunk);
@@ -19,8 +20,4 @@ export function eachLine(stream: Readable, take: (line: string) => void, lineMax
     reader.end();
     takeAll();
   });
-}
-
-function textOf(line: InputLine): string {
-  return typeof line === 'string' ? line : line.head;
 }

@@ -23,6 +23,11 @@ export function escapeControls(text: string): string {
   });
 }
 
+/** A key or a name in double quotes, for a message. */
+export function quoted(text: string): string {
+  return escapeControls(JSON.stringify(text));
+}
+
 /**
  * Returns lines of JSON with the same values, and nothing hidden: each control or invisible character in a
  * string becomes \uNNNN.
