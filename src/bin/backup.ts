@@ -23,9 +23,6 @@ With --into, the first run copies all, and each later one only what is new.
 This needs a leader, unless you give --unconfirmed or --all. Those two always copy a node of this machine.
 Use --all when a majority has lost its data.`;
 
-/** The part of `info` that says which logs the node has. */
-type Held = Pick<NodeInfo, 'index' | 'committedIndex'>;
-
 const OPTIONS = {
   into: { type: 'string', value: 'FOLDER', help: 'add the new entries to the last series in FOLDER' },
   full: { type: 'boolean', help: 'with --into: begin a new series' },
@@ -120,7 +117,7 @@ async function untilSignal(
 function withoutLeader(
   head: TakenBackup,
   made: string,
-  held: Held,
+  held: NodeInfo,
   { all, json }: { all: boolean; json: boolean },
 ): Output {
   const { lastTerm, trimsTo, floor, logs } = head;

@@ -1,12 +1,11 @@
 /** `mokka-cluster export`: writes logs or pairs to stdout as NDJSON. See docs/import.md. */
 import { REMOTE_OPTIONS } from '../cli/remote/remoteCluster';
-import { checkPrefix } from '../cli/shell/checkPrefix';
 import { badArgument } from '../shared/requestErrors';
-import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
+import { withPrefixAdvice, checkPrefix } from '../cli/shell/prefixOption';
 import { defineProgram, type Shell } from '../cli/shell/Program';
 import { DEFAULT_CLUSTER_HELP, findCluster } from '../cli/transfer/findCluster';
 import { limitHeap } from '../cli/process/limitHeap';
-import { stdoutJson } from '../cli/process/stdoutJson';
+import { stdoutJson } from '../cli/process/stdout';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { indexOrTime, lastIndexOrTime, TIME_FORMS } from '../cli/shell/indexOrTime';
 import { exportPages, type Selection } from '../cli/transfer/exportPages';

@@ -17,6 +17,7 @@ import { makeNewMember } from '../config/newMember';
 import { CLUSTER_FILE_NAME, type MemberWithKeys, writeCluster } from '../config/writeCluster';
 import { escapeControls } from '../text/escapeControls';
 import { MEMBERS_MAX } from '../limits/config';
+import { wholeNumber } from '../prompt/commands/wholeNumber';
 
 const START_NODE = 'npx mokka-cluster node';
 
@@ -147,8 +148,8 @@ function joinCluster(file: string, address: string): string[] {
 
 /** The number of nodes: the given number, else one for each host, else three. */
 function readNodes(text: string | undefined, hosts: readonly string[] | undefined): number {
-  const nodes = text === undefined ? (hosts?.length ?? DEFAULT_NODES) : readWholeNumber(text);
-  if (nodes === null || nodes < 1 || nodes > MEMBERS_MAX)
+  const nodes = text === undefined ? (hosts?.length ?? DEFAULT_NODES) : wholeNumber(text);
+  if (nodes === null || nodes > MEMBERS_MAX)
     throw badArgument(`a cluster has 1 to ${MEMBERS_MAX} nodes: got ${quote(text ?? String(nodes))}`);
   if (hosts !== undefined && hosts.length !== nodes)
     throw badArgument(`--hosts names ${hosts.length} hosts for ${nodes} nodes: give one host per node`);
@@ -156,9 +157,9 @@ function readNodes(text: string | undefined, hosts: readonly string[] | undefine
 }
 
 function readStartPort(text: string | undefined, nodes: number): number {
-  const port = text === undefined ? DEFAULT_START_PORT : readWholeNumber(text);
+  const port = text === undefined ? DEFAULT_START_PORT : wholeNumber(text);
   const portMax = PORT_MAX - nodes + 1;
-  if (port === null || port < 1 || port > portMax)
+  if (port === null || port > portMax)
     throw badArgument(
       `--start-port must be a port from 1 to ${portMax}, because node i listens on that port + i`,
     );
@@ -172,8 +173,4 @@ function readHost(text: string): string {
       `--hosts: ${quote(text)} is not a valid host: give a name, or an IPv4 or IPv6 address (not 0.0.0.0 or ::)`,
     );
   return host;
-}
-
-function readWholeNumber(text: string): number | null {
-  return /^(0|[1-9]\d*)$/.test(text) ? Number(text) : null;
 }

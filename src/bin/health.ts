@@ -2,7 +2,7 @@
 import type { NodeInfo } from '../api';
 import { inspectEarlierNode, isEarlierRelease } from '../cli/local/earlierNode';
 import { inspectNode } from '../cli/local/inspectNode';
-import { stdoutJson } from '../cli/process/stdoutJson';
+import { stdoutJson } from '../cli/process/stdout';
 import { localDirectory, NODE_OPTION } from '../cli/shell/chosenNode';
 import { defineProgram, JSON_OPTION } from '../cli/shell/Program';
 import type { Check } from '../http/routes/probeRoutes';

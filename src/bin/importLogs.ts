@@ -1,7 +1,7 @@
 /** `mokka-cluster import FILE`: appends the logs in a file of NDJSON, or in stdin. See docs/import.md. */
 import { fstatSync } from 'node:fs';
 import { limitHeap } from '../cli/process/limitHeap';
-import { grouped } from '../system/ProgressLine';
+import { grouped, countOf } from '../system/ProgressLine';
 import { REMOTE_OPTIONS, requireOwnStdin, type RemoteValues } from '../cli/remote/remoteCluster';
 import { connectTo } from '../cli/remote/ShellRequests';
 import { oneFile } from '../cli/shell/parseOptions';
@@ -86,10 +86,10 @@ async function fromStdin(values: RemoteValues, { env, progress: line }: Shell): 
     const controls = new ImportedControls(client, signal, (name) => line.note(resetNote(name)));
     const show = (read: number): void => {
       // The progress line would overwrite what the user types.
-      if (!stdin.isTTY) line.show(`${logsInWords(read)} read`);
+      if (!stdin.isTTY) line.show(`${countOf(read, 'log')} read`);
     };
     const { logs, leftOut } = await importStream(stdin, client, signal, show, (some) => controls.write(some));
-    return { text: `${logsInWords(logs)} imported`, logs, skipped: 0, leftOut };
+    return { text: `${countOf(logs, 'log')} imported`, logs, skipped: 0, leftOut };
   } finally {
     stdin.destroy();
   }
@@ -130,24 +130,20 @@ async function fromFile(
 }
 
 function resultInWords(logs: number, skipped: number, { name }: ProgressFile): string {
-  if (skipped === 0) return `${logsInWords(logs)} imported`;
+  if (skipped === 0) return `${countOf(logs, 'log')} imported`;
   if (skipped < logs)
-    return `${logsInWords(logs)} imported, the first ${grouped(skipped)} of them by another run`;
-  return `nothing was stored: this file was imported already (${logsInWords(logs)}); to import it again, remove ${name}`;
+    return `${countOf(logs, 'log')} imported, the first ${grouped(skipped)} of them by another run`;
+  return `nothing was stored: this file was imported already (${countOf(logs, 'log')}); to import it again, remove ${name}`;
 }
 
 function leftOutNote(count: number, reason: string): string[] {
-  return count === 0 ? [] : [`note: ${logsInWords(count)} left out, because ${reason}`];
+  return count === 0 ? [] : [`note: ${countOf(count, 'log')} left out, because ${reason}`];
 }
 
 function resetNote(name: string): string {
   return escapeControls(
     `note: the consumer ${JSON.stringify(name)} refuses to start here, or it would run its old events again: after the import, run npx ${commandFor('reset', name, '--from INDEX|end')}`,
   );
-}
-
-function logsInWords(count: number): string {
-  return `${grouped(count)} ${count === 1 ? 'log' : 'logs'}`;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import { ProgressLine } from '../system/ProgressLine';
-import { watchOutput } from '../cli/process/watchOutput';
+import { watchOutput } from '../cli/process/stdout';
 import { shellStyle } from '../prompt/render/render';
 import type { Shell } from '../cli/shell/Program';
 import { packageVersion } from '../system/packageVersion';

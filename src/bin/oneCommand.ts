@@ -3,7 +3,7 @@ import { COMMANDS, isCommand, unknownCommand } from '../prompt/commands/CommandT
 import { isPairCommand, KV } from '../prompt/commands/pairWords';
 import { runOneShot } from '../cli/shell/oneShot';
 import { parseOptions } from '../cli/shell/parseOptions';
-import { withPrefixAdvice } from '../cli/shell/prefixAdvice';
+import { withPrefixAdvice } from '../cli/shell/prefixOption';
 import type { Program, Shell } from '../cli/shell/Program';
 import { shellHelp } from '../cli/shell/shellHelp';
 import { COMMAND_OPTIONS, oneShotOf, type Call } from '../cli/shell/shellWords';
@@ -17,7 +17,7 @@ export function commandProgram(
   const named = name === undefined ? [] : [name];
   return {
     get help() {
-      return shellHelp(named, { style: shell.style, programs: PROGRAMS });
+      return shellHelp(name, shell.style, PROGRAMS);
     },
     options: COMMAND_OPTIONS,
     takesWords: true,

@@ -1,7 +1,7 @@
 /**
  * The steps that all programs and commands of `mokka-cluster` share: parsing, help, output and exit status.
  */
-import { stdoutJson } from '../cli/process/stdoutJson';
+import { stdoutJson } from '../cli/process/stdout';
 import { paint, renderError } from '../prompt/render/render';
 import { whyNpmTookOptions } from '../cli/shell/npmOptions';
 import { hasOption, optionWords, parseOptions } from '../cli/shell/parseOptions';

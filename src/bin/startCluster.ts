@@ -11,8 +11,7 @@ import { dirname, join, resolve } from 'node:path';
 import { ClusterPrompt } from '../cli/cluster/ClusterPrompt';
 import { majorityOf } from '../cli/cluster/clusterCommands';
 import { ProcessLife } from '../system/ProcessLife';
-import { Stderr } from '../system/Stderr';
-import { parseNodeMessage } from '../cli/cluster/supervision';
+import type { NodeMessage } from '../cli/cluster/supervision';
 import { defineProgram, type Output } from '../cli/shell/Program';
 import { readConfig, type NodeConfig } from '../config/ClusterConfig';
 import { dataDirectoryOf } from '../config/input/dataDirectory';
@@ -47,8 +46,8 @@ const NODES = 3;
 export const program = defineProgram(USAGE, { options: {}, run });
 
 async function run(): Promise<Output> {
-  const life = new ProcessLife(new Stderr(process.stderr), CLUSTER_STOP_MS_MAX);
-  const cluster = new StartedCluster(life.stderr, life);
+  const life = new ProcessLife(CLUSTER_STOP_MS_MAX);
+  const cluster = new StartedCluster(life);
   life.beforeExit(() => cluster.stop());
   try {
     await refuseUsedData();
@@ -105,16 +104,13 @@ function prepareData({ dataDirectory, http }: NodeConfig): void {
 class StartedCluster {
   private readonly inTerminal = process.stdin.isTTY && process.stdout.isTTY;
   private readonly nodes: StartedNode[] = [];
-  private prompt: ClusterPrompt | null = null;
+  private terminal: ClusterPrompt | null = null;
   private formed = false;
   private stopping = false;
   /** Notices that were shown. Several nodes report the same one, and users need it once. */
   private readonly shown = new Set<string>();
 
-  constructor(
-    private readonly stderr: Stderr,
-    private readonly life: ProcessLife,
-  ) {}
+  constructor(private readonly life: ProcessLife) {}
 
   /** Starts all nodes. In a terminal it resolves when the prompt has ended. */
   async start(config: NodeConfig): Promise<void> {
@@ -148,29 +144,26 @@ class StartedCluster {
   }
 
   private async openPrompt(): Promise<void> {
-    const prompt = new ClusterPrompt(this.stderr, {
+    const terminal = new ClusterPrompt(this.life.stderr, {
       size: NODES,
       start: (index) => this.startNode(index),
       kill: async (index) => this.nodes[index]?.kill(),
       isRunning: (index) => this.nodes[index]?.running === true,
       isServing: (index) => this.nodes[index]?.serves === true,
     });
-    this.prompt = prompt;
-    this.life.beforeExit(() => prompt.stop(0));
-    await prompt.ended;
+    this.terminal = terminal;
+    this.life.beforeExit(() => terminal.stop());
+    await terminal.prompt.ended;
     await this.life.stop();
   }
 
-  private onMessage(index: number, message: unknown): void {
-    const parsed = parseNodeMessage(message);
-    if (parsed?.event === 'leads') this.formed = true;
+  private onMessage(index: number, message: NodeMessage): void {
+    if (message.event === 'leads') this.formed = true;
     // Only the end of stdin stops the cluster. Nodes that do not read it report 'input-ended' at their start.
-    if (parsed?.event === 'input-ended' && this.hasInput(index)) void this.life.stop();
-    const node = this.nodes[index];
-    if (parsed?.event === 'serves' && node !== undefined) node.serves = true;
-    if (parsed?.event === 'serves' && index === 0 && this.inTerminal) {
-      if (parsed.page !== null) this.showOnce(parsed.page, parsed.page);
-      this.showOnce(DEMO_KEYS_NOTICE, DEMO_KEYS_NOTICE);
+    if (message.event === 'input-ended' && this.hasInput(index)) void this.life.stop();
+    if (message.event === 'serves' && index === 0 && this.inTerminal) {
+      if (message.page !== null) this.showOnce(message.page);
+      this.showOnce(DEMO_KEYS_NOTICE);
     }
   }
 
@@ -199,23 +192,23 @@ class StartedCluster {
   }
 
   private async giveUp(reason: string, status: number): Promise<void> {
-    await this.prompt?.stop(0);
-    this.stderr.writeLine(reason);
+    await this.terminal?.stop();
+    this.life.stderr.writeLine(reason);
     await this.stop();
     process.exit(status);
   }
 
   private onStderr(index: number, line: string, record: LogRecord): void {
-    if (!this.inTerminal) this.stderr.writeLine(line);
+    if (!this.inTerminal) this.life.stderr.writeLine(line);
     // The nodes mostly have the same reason for serving no HTTP, so it is shown once.
-    else if (record?.event === 'no_http') this.showOnce(record.event, escapeControls(record.msg));
+    else if (record?.event === 'no_http') this.showOnce(escapeControls(record.msg), record.event);
     // All nodes warn of the demo keys. `onMessage` shows that warning once, below the address of the web
     // page.
     else if (record?.event !== 'demo_keys')
       this.show(`node ${index}: ${escapeControls(record?.msg ?? line)}`);
   }
 
-  private showOnce(what: string, line: string): void {
+  private showOnce(line: string, what = line): void {
     if (this.shown.has(what)) return;
     this.shown.add(what);
     this.show(line);
@@ -223,7 +216,7 @@ class StartedCluster {
 
   /** Shows a line at the prompt, or on stderr if there is no prompt. */
   private show(line: string): void {
-    if (this.prompt === null) this.stderr.writeLine(line);
-    else this.prompt.notify(line);
+    if (this.terminal === null) this.life.stderr.writeLine(line);
+    else this.terminal.prompt.notify(line);
   }
 }

@@ -13,7 +13,7 @@ import { MARKER_NAME } from '../storage/directory/MarkerFile';
 import { escapeControls } from '../text/escapeControls';
 import { verifyBackup } from '../backup/verifyBackup';
 import { limitHeap } from '../cli/process/limitHeap';
-import { grouped, type ProgressLine } from '../system/ProgressLine';
+import { grouped, type ProgressLine, countOf } from '../system/ProgressLine';
 import { requireWorkingDirectory } from '../config/input/workingDirectory';
 import { verifyStore, type VerifiedStore } from '../storage/durable/verifyStore';
 import {
@@ -93,7 +93,7 @@ async function verifySeries(
       const found = await verifyBackup(series, (done, total) => progress.count(done, total, 'entries'));
       lines.push(
         `whole: ${series.path} ${rangeInWords(found.range)}`,
-        `  ${filesInWords(series.files.length)}, identity ${String(found.identity)}, head hash ${found.headHash}`,
+        `  ${countOf(series.files.length, 'file')}, identity ${String(found.identity)}, head hash ${found.headHash}`,
       );
       if (found.lastTrim !== null) lines.push(`  ${trimInWords(found.lastTrim)}`);
     } catch (error) {
@@ -129,11 +129,7 @@ function indexWarning(fault: string): string {
 /** Describes the logs in archived files. `first` is the number of the first one. */
 function archivedInWords(first: number, { files, lastLog }: NonNullable<VerifiedStore['archived']>): string {
   const logs = lastLog < first ? 'no logs' : `logs ${first} to ${lastLog}`;
-  return `archived: ${logs}, in ${filesInWords(files)}`;
-}
-
-function filesInWords(count: number): string {
-  return `${grouped(count)} ${count === 1 ? 'file' : 'files'}`;
+  return `archived: ${logs}, in ${countOf(files, 'file')}`;
 }
 
 /**

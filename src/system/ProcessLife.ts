@@ -22,17 +22,15 @@ const SAME_SIGNAL_MS = 500;
  * {@link fail} ends the process at once, with the error's status and one line on stderr.
  */
 export class ProcessLife {
+  readonly stderr = new Stderr(process.stderr);
   private readonly steps: (() => Promise<void> | void)[] = [];
   private stopping = false;
   private firstSignalAt: number | null = null;
   private report: (error: Error) => void = () => undefined;
 
-  constructor(
-    readonly stderr = new Stderr(process.stderr),
-    private readonly stopMsMax = STOP_MS_MAX,
-  ) {
+  constructor(private readonly stopMsMax = STOP_MS_MAX) {
     // Nothing that writes to a closed stderr may end this process.
-    stderr.stream.on('error', () => undefined);
+    process.stderr.on('error', () => undefined);
     onStopSignal(() => this.onSignal());
     // A service must survive the end of the terminal that started it. A prompt notices the end of its
     // terminal by itself.

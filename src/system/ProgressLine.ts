@@ -81,7 +81,7 @@ export function grouped(number: number): string {
 }
 
 /** A count with its noun, as in `1 log` and `1,000 logs`. */
-export function counted(count: number, noun: string): string {
+export function countOf(count: number, noun: string): string {
   return `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 

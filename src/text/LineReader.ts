@@ -128,8 +128,12 @@ export class LineReader {
 }
 
 function refuseLength(bytes: Buffer, start: number, end: number, lineMax: number): RefusedLine {
+  return tooLongLine(bytes.toString('utf8', start, Math.min(end, start + HEAD_BYTES)), lineMax);
+}
+
+export function tooLongLine(head: string, lineMax: number): RefusedLine {
   return new RefusedLine(
-    bytes.toString('utf8', start, Math.min(end, start + HEAD_BYTES)),
+    head,
     new RequestError('TOO_LARGE', `the line is longer than ${lineMax} bytes; the whole line was ignored`),
   );
 }

@@ -5,8 +5,12 @@ import { memberAddressSchema } from '../../config/members/memberAddress';
 import { MEMBER_NUMBER_MAX } from '../../limits/config';
 import { renderMembers } from '../../prompt/render/renderTables';
 import { badArgument } from '../../shared/requestErrors';
-import { defineProgram, type Program } from '../../cli/shell/Program';
-import { MEMBER_OPTIONS, requestMembers } from './requestMembers';
+import { defineProgram, type Program, JSON_OPTION } from '../../cli/shell/Program';
+import { wholeNumber } from '../../prompt/commands/wholeNumber';
+import { chosenNode, NODE_OPTION } from '../../cli/shell/chosenNode';
+import { REMOTE_OPTIONS } from '../../cli/remote/remoteCluster';
+import { ClusterOverHttp } from '../../cli/remote/ClusterOverHttp';
+import { requireOneCluster } from '../../cli/shell/urlVariable';
 
 const REPEATED = `The command returns as soon as the cluster has saved the change, which then continues in the background.
 It is safe to run the same command again, and that shows the progress.`;
@@ -20,49 +24,46 @@ const changeSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('replace'), node: numberSchema, address: memberAddressSchema }),
 ]);
 
-interface Change {
-  readonly takes: readonly string[];
-  readonly does: string;
-  /**
-   * Builds the change from the program's arguments, one for each item of `takes`. The caller validates the
-   * result.
-   */
-  readonly changeOf: (words: readonly string[]) => object;
-}
-
 const CHANGES = {
   add_member: {
+    type: 'add',
     takes: ['ADDRESS'],
     does: `Adds a member to the cluster. ADDRESS is tcp://HOST:PORT/KEY: gen-keys --join creates the key and prints this command.
 The new node catches up as a learner, and then becomes a voter automatically.`,
-    changeOf: ([address]) => ({ type: 'add', address }),
   },
   remove_member: {
+    type: 'remove',
     takes: ['N'],
     does: `Removes member N from the cluster permanently. If it is the leader, it hands over first.
 Stop its node when the members command no longer lists it.`,
-    changeOf: ([node]) => ({ type: 'remove', node: numberOf(node) }),
   },
   replace_member: {
+    type: 'replace',
     takes: ['N', 'ADDRESS'],
     does: `Replaces member N with a new machine, or gives it a new key. ADDRESS is tcp://HOST:PORT/KEY of the new node.
 The new node gets its own number, and the old member is removed when the new one becomes a voter.
 The old member is removed at once if it does not respond, or if there are seven voters.
 If KEY is the current key of member N, the member keeps its number and only moves to the new address.`,
-    changeOf: ([node, address]) => ({ type: 'replace', node: numberOf(node), address }),
   },
-} as const satisfies Readonly<Record<string, Change>>;
+};
 
 export function changeProgram(name: keyof typeof CHANGES): Program {
-  const { takes, does, changeOf }: Change = CHANGES[name];
+  const { type, takes, does } = CHANGES[name];
   const usage = `${name} ${takes.join(' ')}`;
   const help = `npx mokka-cluster ${usage} [--node N | --url A,B,C] [--json]\n\n${does}\n\n${REPEATED}`;
   return defineProgram(help, {
-    options: MEMBER_OPTIONS,
+    options: { ...NODE_OPTION, ...REMOTE_OPTIONS, ...JSON_OPTION },
     takesWords: true,
     run: async (choice, words, { env, style }) => {
       if (words.length !== takes.length) throw badArgument(`expected ${usage}: see ${name} --help`);
-      const members = await requestMembers(checkChange(changeOf(words)), choice, env);
+      const change = checkChange({
+        type,
+        ...(takes.includes('N') && { node: wholeNumber(words[0] ?? '', 0) }),
+        ...(takes.includes('ADDRESS') && { address: words.at(-1) }),
+      });
+      const cluster = chosenNode(choice, env);
+      await requireOneCluster(choice, cluster, env);
+      const members = await new ClusterOverHttp(cluster).changeMembers(change);
       return { lines: [renderMembers(members, style)], result: members };
     },
   });
@@ -74,9 +75,4 @@ function checkChange(content: unknown): MemberChange {
   if (parsed.success) return parsed.data;
   const faults = parsed.error.issues.map(({ path, message }) => `${path.join('.')} ${message}`.trim());
   throw badArgument(faults.join('; '));
-}
-
-/** Parses a member's number; NaN for a word that is no plain whole number. */
-function numberOf(word = ''): number {
-  return /^(0|[1-9]\d{0,15})$/.test(word) ? Number(word) : NaN;
 }

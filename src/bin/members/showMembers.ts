@@ -2,10 +2,12 @@
 import type { ClusterMembers } from '../../api';
 import { renderMembers } from '../../prompt/render/renderTables';
 import { badArgument } from '../../shared/requestErrors';
-import { defineProgram } from '../../cli/shell/Program';
+import { defineProgram, JSON_OPTION } from '../../cli/shell/Program';
 import { escapeControls } from '../../text/escapeControls';
-import { MEMBER_OPTIONS, requestMembers } from './requestMembers';
 import { writeClusterFile } from './writeClusterFile';
+import { chosenNode, NODE_OPTION } from '../../cli/shell/chosenNode';
+import { REMOTE_OPTIONS } from '../../cli/remote/remoteCluster';
+import { ClusterOverHttp } from '../../cli/remote/ClusterOverHttp';
 
 const USAGE = `npx mokka-cluster members [--write FILE] [--node N | --url A,B,C] [--json]
 
@@ -17,10 +19,12 @@ If a change is in progress, the last line says what it is waiting for.
 export const program = defineProgram(USAGE, {
   options: {
     write: { type: 'string', value: 'FILE', help: 'write a cluster.json with the current members' },
-    ...MEMBER_OPTIONS,
+    ...NODE_OPTION,
+    ...REMOTE_OPTIONS,
+    ...JSON_OPTION,
   },
   run: async ({ write, ...choice }, _words, { env, style }) => {
-    const members = await requestMembers(null, choice, env);
+    const members = await new ClusterOverHttp(chosenNode(choice, env)).getMembers();
     const table = renderMembers(members, style);
     if (write === undefined) return { lines: [table], result: members };
     if (write === '' || write === '-') throw badArgument('--write needs the name of a file');

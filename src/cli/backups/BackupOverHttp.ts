@@ -21,7 +21,7 @@ import { headOfJson, lastIndexOf, type BackupHead } from '../../backup/BackupHea
 import type { BackupSource, PageRequest } from '../../backup/BackupSource';
 import { escapeControls } from '../../text/escapeControls';
 import { OWNER_PATHS, type BackupExtent } from '../../http/contract/ownerContract';
-import type { Cluster } from '../remote/Cluster';
+import type { Cluster } from '../remote/remoteCluster';
 import { ShellRequests } from '../remote/ShellRequests';
 
 /**

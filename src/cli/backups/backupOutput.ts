@@ -14,6 +14,7 @@ import type { CheckedPairs } from '../../storage/PairCheck';
 import { escapeControls } from '../../text/escapeControls';
 import type { Output } from '../shell/Program';
 import { isReserved } from '../../shared/consumers/records';
+import { INCOMPLETE_STATUS } from '../../prompt/commands/errorHelp';
 
 const REASONS: Readonly<Record<SeriesReason, string>> = {
   first: 'the folder had none',
@@ -140,28 +141,20 @@ export function unfinishedWarnings(folder: string, last: Series): string[] {
     );
 }
 
-/** The exit status of a program that has done its work, but with a backup that may lack pairs. */
-const PAIRS_MISSING_STATUS = 20;
-
 /** The warning and the exit status for a backup or store that may lack pairs. */
 export function pairOutput({ pairsMayBeMissing }: CheckedPairs): { warnings: string[]; status: number } {
   const warning =
     'warning: pairs may be missing: this log is trimmed, and may end before the copies of its trimmed pairs; prefer the data of a node that has caught up';
   return pairsMayBeMissing === true
-    ? { warnings: [warning], status: PAIRS_MISSING_STATUS }
+    ? { warnings: [warning], status: INCOMPLETE_STATUS }
     : { warnings: [], status: 0 };
-}
-
-interface SomeLogs {
-  readonly floor: Pick<LogPoint, 'logNumber'>;
-  readonly logs: number;
 }
 
 /**
  * Describes the logs among some entries. `floor` is the point before the first entry, `logs` the number of
  * logs.
  */
-export function logsInWords({ floor, logs }: SomeLogs): string {
+export function logsInWords({ floor, logs }: { floor: Pick<LogPoint, 'logNumber'>; logs: number }): string {
   if (floor.logNumber === 0) return `${logs} of them logs`;
   const range = logs === 0 ? '' : `${floor.logNumber + 1} to ${floor.logNumber + logs}, `;
   return `${logs} of them logs (${range}trimmed up to ${floor.logNumber})`;

@@ -16,9 +16,7 @@ export const STATUS_SILENT_MS = 1500;
 /** A follower with this share of the logs is not shown as catching up. */
 const KEEPS_UP_SHARE = 0.95;
 
-/** A node that is watched. */
 export interface WatchedNode {
-  /** Whether the node's process runs. */
   isRunning(): boolean;
   /** Resolves with the node's current info. Rejects when the node cannot be reached. */
   pollInfo(): Promise<NodeInfo>;
@@ -26,12 +24,9 @@ export interface WatchedNode {
 
 /**
  * A node's state in the status line. `silent`: the process runs and has answered before, but does not answer
- * now.
+ * now. A follower that lacks many logs is catching up, with the share that it has.
  */
-export type WatchedState = NodeInfo['state'] | 'starting' | 'stopped' | 'silent' | CatchingUp;
-
-/** The state of a follower that lacks many logs, with the share that it has. */
-export type CatchingUp = `catching up ${number} %`;
+export type WatchedState = NodeInfo['state'] | 'starting' | 'stopped' | 'silent' | `catching up ${number} %`;
 
 /** The state of a cluster for the status line. */
 export interface ClusterState {
@@ -45,6 +40,7 @@ export interface ClusterState {
 
 /** The latest information on one node. */
 interface LastStatus {
+  readonly node: WatchedNode;
   /** The node's last answer; null while it does not answer. */
   info: NodeInfo | null;
   /** Whether the node's current process has ever answered. */
@@ -58,7 +54,6 @@ interface LastStatus {
  * delays no other.
  */
 export class ClusterWatch {
-  private readonly nodes: readonly WatchedNode[];
   private readonly statuses: LastStatus[];
   private readonly timer: NodeJS.Timeout;
   private term = 0;
@@ -66,18 +61,15 @@ export class ClusterWatch {
 
   /** Polls each node every STATUS_POLL_MS. `onPoll` is called after each request to a node. */
   constructor(nodes: readonly WatchedNode[], onPoll: (state: ClusterState) => void) {
-    this.nodes = nodes;
-    this.statuses = nodes.map(() => ({ info: null, answered: false, sentAt: null }));
-    const poll = async (node: WatchedNode, index: number): Promise<void> => {
-      await this.poll(node, this.statusOf(index));
-      onPoll(this.state);
+    this.statuses = nodes.map((node) => ({ node, info: null, answered: false, sentAt: null }));
+    const pollAll = (): void => {
+      for (const status of this.statuses) void this.poll(status).then(() => onPoll(this.state));
     };
-    const pollAll = (): void => nodes.forEach((node, index) => void poll(node, index));
     this.timer = setInterval(pollAll, STATUS_POLL_MS).unref();
   }
 
   get state(): ClusterState {
-    const nodes = this.nodes.map((node, index) => describe(node, this.statusOf(index), this.logs));
+    const nodes = this.statuses.map((status) => describe(status, this.logs));
     return { nodes, term: this.term, logs: this.logs };
   }
 
@@ -90,22 +82,16 @@ export class ClusterWatch {
     clearInterval(this.timer);
   }
 
-  private statusOf(index: number): LastStatus {
-    const status = this.statuses[index];
-    if (status === undefined) throw new RangeError(`node ${index} of ${this.statuses.length}`);
-    return status;
-  }
-
-  private async poll(node: WatchedNode, status: LastStatus): Promise<void> {
-    if (!node.isRunning()) Object.assign(status, { info: null, answered: false });
-    else if (status.sentAt === null) await this.requestInfo(node, status);
+  private async poll(status: LastStatus): Promise<void> {
+    if (!status.node.isRunning()) Object.assign(status, { info: null, answered: false });
+    else if (status.sentAt === null) await this.requestInfo(status);
     else if (performance.now() - status.sentAt > STATUS_SILENT_MS) status.info = null;
   }
 
-  private async requestInfo(node: WatchedNode, status: LastStatus): Promise<void> {
+  private async requestInfo(status: LastStatus): Promise<void> {
     status.sentAt = performance.now();
     try {
-      status.info = await node.pollInfo();
+      status.info = await status.node.pollInfo();
       status.answered = true;
       this.term = Math.max(this.term, status.info.currentTerm);
       this.logs = Math.max(this.logs, status.info.committedIndex);
@@ -116,7 +102,7 @@ export class ClusterWatch {
   }
 }
 
-function describe(node: WatchedNode, { info, answered }: LastStatus, logs: number): WatchedState {
+function describe({ node, info, answered }: LastStatus, logs: number): WatchedState {
   if (!node.isRunning()) return 'stopped';
   if (info?.state === 'follower' && isFarBehind(info.committedIndex, logs))
     return `catching up ${Math.floor((100 * info.committedIndex) / logs)} %`;

@@ -18,7 +18,6 @@ const NODE_START_MS_MAX = 60_000;
 /** The pause in ms between two checks whether a node has started. */
 const START_POLL_MS = 50;
 
-/** The state of a node's process. */
 export interface NodeLife {
   isRunning(): boolean;
   /** Whether the node accepts commands. */

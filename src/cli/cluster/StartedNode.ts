@@ -6,6 +6,8 @@ import { escapeControls } from '../../text/escapeControls';
 import { LINE_BYTES_MAX } from '../../limits/prompt';
 import { NODE_KILL_MS } from '../../limits/process';
 import { requestStop } from '../../system/signals';
+import type { NodeMessage } from './supervision';
+import { parse } from '../../shared/shapes';
 
 const PROGRAM = join(__dirname, '..', '..', 'cluster_node.js');
 
@@ -20,9 +22,8 @@ const logRecord = z.object({ level: z.number(), msg: z.string(), event: z.string
 /** A line of a node's stderr; null when the line is no log record. */
 export type LogRecord = z.infer<typeof logRecord> | null;
 
-/** Callbacks for the events of a node's process. */
 interface Listeners {
-  readonly onMessage: (message: unknown) => void;
+  readonly onMessage: (message: NodeMessage) => void;
   readonly onEnd: () => void;
   readonly onError: (error: Error) => void;
   readonly onStderr: (line: string, record: LogRecord) => void;
@@ -48,7 +49,10 @@ export class StartedNode {
       stdio: [prompt, prompt, 'pipe', 'ipc'],
     });
     this.ended = new Promise((done) => this.process.once('close', () => done()));
-    this.process.on('message', listeners.onMessage);
+    this.process.on('message', (message: NodeMessage) => {
+      if (message.event === 'serves') this.serves = true;
+      listeners.onMessage(message);
+    });
     this.process.once('close', listeners.onEnd);
     this.process.once('error', listeners.onError);
     if (this.process.stderr !== null)
@@ -75,17 +79,9 @@ export class StartedNode {
   }
 
   private onStderr(line: string): void {
-    const record = parseRecord(line);
+    const record = logRecord.safeParse(parse(line)).data ?? null;
     if (record === null || record.level >= ERROR) this.lastErrors.push(escapeControls(record?.msg ?? line));
     if (this.lastErrors.length > LAST_ERRORS_MAX) this.lastErrors.shift();
     this.listeners.onStderr(line, record);
-  }
-}
-
-function parseRecord(line: string): LogRecord {
-  try {
-    return logRecord.parse(JSON.parse(line));
-  } catch {
-    return null;
   }
 }

@@ -1,9 +1,7 @@
-import type { NodeInfo } from '../../api';
 import { isPromptCommand, type Command, type PromptCommand } from '../../prompt/commands/Command';
 import type { CommandTarget } from '../../prompt/commands/CommandTarget';
 import { COMMANDS, findCommand } from '../../prompt/commands/CommandTable';
 import { wrap } from '../../prompt/render/render';
-import type { LogList } from '../../prompt/render/renderTables';
 import { badArgument } from '../../shared/requestErrors';
 import type { PromptNode } from './PromptNode';
 
@@ -57,12 +55,8 @@ export function clusterCommands(control: ClusterControl): readonly Command[] {
       effect: 'write' as const,
     },
   ];
-  const [exit, ...others] = [...COMMANDS].reverse();
-  return [
-    ...others.reverse(),
-    ...own,
-    ...(exit === undefined ? [] : [{ ...exit, summary: 'stop all nodes' }]),
-  ];
+  const exit = findCommand('exit');
+  return [...COMMANDS.filter((command) => command !== exit), ...own, { ...exit, summary: 'stop all nodes' }];
 }
 
 /** Runs each command on the node that is selected (by `use N`) at the moment when the command starts. */
@@ -70,14 +64,10 @@ export function clusterTarget(
   commands: readonly Command[],
   inUse: () => Pick<PromptNode, 'run'>,
 ): CommandTarget {
-  const run = (name: string, given?: unknown): Promise<unknown> =>
-    inUse().run({ command: findCommand(name), given });
   return {
     commands,
     run: (command, given) =>
       isPromptCommand(command) ? command.run({ commands }, given) : inUse().run({ command, given }),
-    info: () => run('info') as Promise<NodeInfo>,
-    list: (from, count) => run('list', { from, count }) as Promise<LogList>,
   };
 }
 
@@ -89,9 +79,7 @@ export function majorityOf(size: number): number {
 /** A warning when too few nodes run; otherwise ''. */
 function lostMajority(control: ClusterControl): string {
   const { size } = control;
-  const running = Array.from({ length: size }, (_, node) => node).filter((node) =>
-    control.isRunning(node),
-  ).length;
+  const running = Array.from({ length: size }).filter((_, node) => control.isRunning(node)).length;
   const needed = majorityOf(size);
   if (running >= needed) return '';
   return `: nothing can be committed now, since ${running} of ${size} nodes are running and ${needed} are needed: start one again`;

@@ -1,11 +1,10 @@
-import type { CatchingUp, ClusterState, WatchedState } from './ClusterWatch';
+import type { ClusterState, WatchedState } from './ClusterWatch';
 import { fitColumns, paint, type Color, type Style } from '../../prompt/render/render';
 
-const STATE_COLORS: Readonly<Record<Exclude<WatchedState, CatchingUp>, Color>> = {
+/** All other states are yellow. */
+const STATE_COLORS: Readonly<Partial<Record<WatchedState, Color>>> = {
   leader: 'green',
   follower: 'cyan',
-  candidate: 'yellow',
-  starting: 'yellow',
   silent: 'red',
   stopped: 'red',
 };
@@ -13,11 +12,6 @@ const STATE_COLORS: Readonly<Record<Exclude<WatchedState, CatchingUp>, Color>> =
 interface Part {
   readonly text: string;
   readonly color: Color;
-}
-
-interface Layout {
-  readonly parts: readonly Part[];
-  readonly gap: string;
 }
 
 /**
@@ -28,33 +22,25 @@ export function renderClusterState(state: ClusterState, style: Style): string {
   // The last column stays free, since writing to it may move the cursor to the next row.
   const width = style.columns - 1;
   const short = nodes(state, '');
-  const layouts: readonly Layout[] = [
-    { parts: [...nodes(state, 'node '), term(state), logs(state)], gap: '  ' },
-    { parts: [...short, term(state), logs(state)], gap: '  ' },
-    { parts: [...short, term(state)], gap: ' ' },
+  const term: Part = { text: `term ${state.term}`, color: 'dim' };
+  const logs: Part = { text: `${state.logs} ${state.logs === 1 ? 'log' : 'logs'}`, color: 'dim' };
+  const layouts = [
+    { parts: [...nodes(state, 'node '), term, logs], gap: '  ' },
+    { parts: [...short, term, logs], gap: '  ' },
+    { parts: [...short, term], gap: ' ' },
     { parts: short, gap: ' ' },
   ];
-  const fitting = layouts.find((layout) => plain(layout).length <= width);
-  if (fitting === undefined) return fitColumns(plain({ parts: short, gap: ' ' }), width);
-  return fitting.parts.map(({ text, color }) => paint(text, color, style)).join(fitting.gap);
-}
-
-function plain({ parts, gap }: Layout): string {
-  return parts.map(({ text }) => text).join(gap);
+  let plain = '';
+  for (const { parts, gap } of layouts) {
+    plain = parts.map(({ text }) => text).join(gap);
+    if (plain.length <= width) return parts.map(({ text, color }) => paint(text, color, style)).join(gap);
+  }
+  return fitColumns(plain, width);
 }
 
 function nodes({ nodes: states }: ClusterState, label: string): Part[] {
-  return states.map((state, index) => ({ text: `${label}${index} ${state}`, color: colorOf(state) }));
-}
-
-function colorOf(state: WatchedState): Color {
-  return state in STATE_COLORS ? STATE_COLORS[state as keyof typeof STATE_COLORS] : 'yellow';
-}
-
-function term({ term: number }: ClusterState): Part {
-  return { text: `term ${number}`, color: 'dim' };
-}
-
-function logs({ logs: count }: ClusterState): Part {
-  return { text: `${count} ${count === 1 ? 'log' : 'logs'}`, color: 'dim' };
+  return states.map((state, index) => ({
+    text: `${label}${index} ${state}`,
+    color: STATE_COLORS[state] ?? 'yellow',
+  }));
 }

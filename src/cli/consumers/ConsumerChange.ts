@@ -15,7 +15,7 @@ import { findStart } from '../../client/consumers/operations';
 import { unusable } from '../../shared/consumers/consumerWords';
 import { checkName } from '../../client/consumers/settings';
 import { RequestError, TrimmedError, badArgument } from '../../shared/requestErrors';
-import { escapeControls } from '../../text/escapeControls';
+import { quoted } from '../../text/escapeControls';
 import { localTime, renderEntry } from '../../prompt/render/render';
 import { renderFailing } from '../../prompt/render/renderConsumers';
 import { isYes, type Output, type Shell } from '../shell/Program';
@@ -23,6 +23,7 @@ import type { Change } from './consumerWords';
 import { countEvents, inWords, type EventCount } from './countEvents';
 import { readConsumer, readEvents, type ReadConsumer } from './readConsumer';
 import { isControl, parseRecord, recordKeysOf } from '../../shared/consumers/records';
+import { countOf } from '../../system/ProgressLine';
 
 /** One change of a consumer at a shell: it says what will be repeated or dropped, asks, and does it. */
 export class ConsumerChange {
@@ -35,12 +36,13 @@ export class ConsumerChange {
     private readonly isConfirmed: boolean,
   ) {
     checkName(name);
-    this.subject = escapeControls(`the consumer ${JSON.stringify(name)}`);
+    this.subject = `the consumer ${quoted(name)}`;
   }
 
   run(change: Change): Promise<Output> {
     if (change.type === 'skip') return this.skip(change.index);
-    if (change.type === 'revive') return this.revive('index' in change ? change : { dead: true });
+    if (change.type === 'revive')
+      return this.revive('index' in change ? { index: change.index } : { dead: true });
     if (change.type === 'skipFailing') return this.skipAll('failing', skipFailingEvents);
     if (change.type === 'skipDead') return this.skipAll('dead', skipDeadEvents);
     return change.type === 'reset' ? this.reset(change.from) : this[change.type]();
@@ -48,7 +50,7 @@ export class ConsumerChange {
 
   private async retry(): Promise<Output> {
     const result = await retryConsumer(this.log, this.name);
-    const tries = `tries ${inWords('failing key', { count: result.failingKeys })} again ${await this.whenOf(result)}`;
+    const tries = `tries ${countOf(result.failingKeys, 'failing key')} again ${await this.whenOf(result)}`;
     return {
       lines: [
         `${this.subject} ${result.failingKeys === 0 ? 'has no failing event' : tries}; any pause of RetryLater ends`,
@@ -58,12 +60,8 @@ export class ConsumerChange {
   }
 
   private async revive(which: { readonly index: number } | { readonly dead: true }): Promise<Output> {
-    const result = await retryConsumer(
-      this.log,
-      this.name,
-      'index' in which ? { index: which.index } : which,
-    );
-    const runs = `runs ${inWords('dead event', { count: result.revived })} again ${await this.whenOf(result)}`;
+    const result = await retryConsumer(this.log, this.name, which);
+    const runs = `runs ${countOf(result.revived, 'dead event')} again ${await this.whenOf(result)}`;
     return {
       lines: [`${this.subject} ${result.revived === 0 ? 'has no dead event that can run' : runs}`],
       result,
@@ -107,7 +105,7 @@ export class ConsumerChange {
     const events = listed.events.filter(({ isRevived, key }) => isRevived !== true || key === null);
     if (events.length > 0) {
       if (!isConfirmed) this.shell.err(renderFailing(events).join('\n'));
-      await this.confirm(`drop ${inWords(noun, { count: events.length })} of ${subject}`);
+      await this.confirm(`drop ${countOf(events.length, noun)} of ${subject}`);
     }
     // Even without events, the node refuses a consumer whose records cannot be used.
     const skipped = await skipEvents(log, name, { only: events.map(({ index }) => index) });
@@ -115,9 +113,9 @@ export class ConsumerChange {
     const dropped = new Set(skipped);
     const { total: left } = await readEvents(log, name, kind, { after: skipped.at(-1) ?? 0, most: 0 });
     const again = skipped.length > 0 ? 'run this again, or ' : '';
-    const rest = `${inWords(noun, { count: left })} left: ${again}skip a revived one by its index`;
+    const rest = `${countOf(left, noun)} left: ${again}skip a revived one by its index`;
     const lines = [
-      `${subject} skips ${inWords(noun, { count: skipped.length })}`,
+      `${subject} skips ${countOf(skipped.length, noun)}`,
       ...(isConfirmed && skipped.length > 0
         ? renderFailing(events.filter(({ index }) => dropped.has(index)))
         : []),

@@ -70,7 +70,7 @@ export function afterOf(
   words: readonly string[],
 ): number | undefined {
   if (after === undefined) return undefined;
-  const index = after === '0' ? 0 : wholeNumber(after);
+  const index = wholeNumber(after, 0);
   if (index !== null && words.length === 1) return index;
   throw badArgument('expected consumers NAME --after INDEX: see consumers --help');
 }

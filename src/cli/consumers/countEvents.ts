@@ -1,7 +1,7 @@
 import type { LogClient } from '../../client';
 import { isEvent } from '../../shared/consumers/records';
 import { ForbiddenKeyError, TrimmedError } from '../../shared/requestErrors';
-import { grouped } from '../../system/ProgressLine';
+import { countOf } from '../../system/ProgressLine';
 
 /**
  * `consumers reset` and `remove` end a count at this many events, or after this many ms. A person waits for
@@ -37,10 +37,7 @@ export async function countEvents(
 }
 
 /** A count with its noun, as in `at least 10,000 waiting events`. */
-export function inWords(
-  noun: string,
-  { count, isExact = true }: { count: number; isExact?: boolean },
-): string {
+export function inWords(noun: string, { count, isExact }: EventCount): string {
   if (!isExact && count === 0) return `an unknown number of ${noun}s`;
-  return `${isExact ? '' : 'at least '}${grouped(count)} ${noun}${count === 1 ? '' : 's'}`;
+  return `${isExact ? '' : 'at least '}${countOf(count, noun)}`;
 }

@@ -1,4 +1,3 @@
-/** The arguments of `hold`. */
 import { RENEWABLE_MS_MAX } from '../../shared/limits';
 import { keyBytes } from '../../entry/payload';
 import { HOLD_TTL_MS_DEFAULT } from '../../limits/hold';

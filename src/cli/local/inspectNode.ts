@@ -6,6 +6,8 @@ import { RequestError } from '../../shared/requestErrors';
 import { socketTransport } from './socketTransport';
 import { whyUnreachable } from './whyUnreachable';
 
+export const PLAIN_GET = { method: 'GET', headers: {}, body: undefined, staysOpen: false } as const;
+
 /**
  * Gets a path that a node of this machine answers at once. It is tried once, and any status is an answer.
  *
@@ -14,8 +16,7 @@ import { whyUnreachable } from './whyUnreachable';
 export async function inspectNode(directory: string, path: string): Promise<NodeAnswer> {
   const request = new HttpRequest(socketTransport([directory]), directory, undefined);
   try {
-    const get = { method: 'GET', headers: {}, body: undefined, staysOpen: false } as const;
-    const head = await request.open(path, get, LOCAL_ANSWER_MS_MAX);
+    const head = await request.open(path, PLAIN_GET, LOCAL_ANSWER_MS_MAX);
     return answerOf(directory, head, await request.readAll(() => LOCAL_ANSWER_MS_MAX));
   } catch (thrown) {
     if (!(thrown instanceof Fault)) throw thrown;

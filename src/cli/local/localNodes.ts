@@ -7,16 +7,8 @@ import { MARKER_NAME } from '../../storage/directory/MarkerFile';
 import { isEarlierRelease } from './earlierNode';
 import { inspectNode } from './inspectNode';
 
-/**
- * The fields of the marker file that say which cluster a data directory belongs to. The files of all releases
- * fit this schema.
- */
-interface Marker {
-  readonly clusterId: string;
-  readonly identity?: string | null | undefined;
-}
-
-const isMarker = objectOf<Marker>({ clusterId: text, identity: optional(nullable(text)) });
+/** The fields of the marker file that say which cluster a data directory belongs to. All releases fit. */
+const isMarker = objectOf({ clusterId: text, identity: optional(nullable(text)) });
 const hasFounders = objectOf({ founders: objectOf({ fingerprint: text }) });
 const hasMembers = objectOf({ members: listOf(objectOf({ address: text })) });
 
@@ -57,7 +49,9 @@ export async function resultOf<T>(directory: string, path: string, shape: Shape<
   }
 }
 
-async function markerIn(directory: string): Promise<Marker | null> {
+async function markerIn(
+  directory: string,
+): Promise<{ clusterId: string; identity: string | null | undefined } | null> {
   const content = parse(await readFile(join(directory, MARKER_NAME), 'utf8').catch(() => ''));
   return isMarker(content) ? content : null;
 }

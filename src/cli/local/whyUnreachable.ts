@@ -12,11 +12,12 @@ export interface Trouble {
   readonly cause: string;
 }
 
+export const wrong = (cause: string): Trouble => ({ state: 'wrong', cause });
+export const down = (cause: string): Trouble => ({ state: 'down', cause });
+
 /** Explains why a request to the node of this data directory has failed. */
 export async function whyUnreachable(directory: string, thrown: unknown): Promise<Trouble> {
   const { code = 'ETIMEDOUT' } = fieldsOf(thrown);
-  const wrong = (cause: string): Trouble => ({ state: 'wrong', cause });
-  const down = (cause: string): Trouble => ({ state: 'down', cause });
   if (thrown instanceof StartError) return wrong(thrown.message);
   if (code === 'EACCES' || code === 'EPERM')
     return wrong(`${directory} belongs to another user: run the command as the user who runs the node`);

@@ -23,7 +23,7 @@ import { TRIM_ANSWER_MS_MAX } from '../../limits/prompt';
 import type { ClusterStatus, ParsedCommand } from '../../prompt/commands/Command';
 import { isMembers, isStatus } from './memberShapes';
 import { PagedLogs } from './PagedLogs';
-import type { Cluster } from './Cluster';
+import type { Cluster } from './remoteCluster';
 import { ShellRequests } from './ShellRequests';
 import { TransactionsOverHttp } from './TransactionsOverHttp';
 import { LogPages } from '../../client/reads/LogPages';

@@ -3,6 +3,7 @@ import dns from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
 import { urlToHttpOptions } from 'node:url';
 import { OWN_SESSION } from '../../system/processes';
+import { waitAtMost } from '../../system/waitAtMost';
 
 /**
  * The threads that look up the host names of --url. Node.js uses half of them, so 15 names can hang without
@@ -94,7 +95,9 @@ export class LookupProcess {
       if (child.pid === undefined) return null;
       child.on('message', (answer: LookupAnswer) => this.answer(answer));
       child.on('disconnect', () => this.failAll());
-      this.started = startOf(child);
+      // The timer of this wait keeps this process alive.
+      const started = new Promise((resolve) => child.once('message', resolve).once('disconnect', resolve));
+      this.started = waitAtMost(REMOTE_LOOKUP_START_MS_MAX, started);
       child.unref();
       child.channel?.unref();
       return child;
@@ -115,16 +118,4 @@ export class LookupProcess {
     const error = { message: 'the process that looks up host names has ended' };
     for (const id of [...this.waiting.keys()]) this.answer({ id, error, address: '' });
   }
-}
-
-/** Resolves at the child's first message or end, or at the limit. Its timer keeps this process alive. */
-function startOf(child: ChildProcess): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      resolve();
-    };
-    const timer = setTimeout(done, REMOTE_LOOKUP_START_MS_MAX);
-    child.once('message', done).once('disconnect', done);
-  });
 }

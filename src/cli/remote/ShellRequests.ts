@@ -21,7 +21,7 @@ import { LookupProcess } from './LookupProcess';
 import { bestOf, describeProbes, probeNodes, whyNoAnswer, type Probe } from './probeNodes';
 import { socketTransport } from '../local/socketTransport';
 import { whyUnreachable } from '../local/whyUnreachable';
-import type { Cluster } from './Cluster';
+import type { Cluster } from './remoteCluster';
 
 const TOKEN_OPTION = 'in MOKKA_TOKEN or with --token-file FILE';
 

@@ -3,7 +3,8 @@ import { parse } from '../../shared/shapes';
 import { Fault } from '../../client/clientErrors';
 import { HttpRequest } from '../../client/transports/HttpRequest';
 import { fieldsOf, reasonOf, type Transport } from '../../client/transports/Transport';
-import type { Trouble } from '../local/whyUnreachable';
+import { type Trouble, down, wrong } from '../local/whyUnreachable';
+import { PLAIN_GET } from '../local/inspectNode';
 
 /**
  * How long, in ms, a shell command waits for an address to answer whether its node is ready: the node's own
@@ -27,7 +28,6 @@ const REMOTE_ORDER_MS = 250;
  */
 const STATES = ['ready', 'unready', 'other', 'down', 'wrong'] as const;
 
-/** The result for one address. */
 export interface Probe {
   readonly url: string;
   readonly state: (typeof STATES)[number];
@@ -38,8 +38,6 @@ export interface Probe {
 /** Explains why the request to an address has failed. */
 type Explain = (url: string, thrown: unknown) => Trouble | Promise<Trouble>;
 
-const READINESS = { method: 'GET', headers: {}, body: undefined, staysOpen: false } as const;
-
 /** OpenSSL's codes for a certificate that no trusted authority has signed. */
 const NOT_TRUSTED = /SELF_SIGNED|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|^CERT_(UNTRUSTED|SIGNATURE_FAILURE)/;
 
@@ -47,7 +45,7 @@ const NOT_TRUSTED = /SELF_SIGNED|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|^CERT_(UNTR
  * Returns a result for each address, in their order. It ends early when a node is ready; the addresses that
  * have not answered by then count as down. No token is sent.
  */
-export async function probeNodes(
+export function probeNodes(
   urls: readonly string[],
   transport: Transport,
   explain: Explain,
@@ -55,21 +53,16 @@ export async function probeNodes(
 ): Promise<Probe[]> {
   const requests = urls.map((url) => ({ url, ending: new AbortController() }));
   const endFrom = (first: number): void => requests.slice(first).forEach(({ ending }) => ending.abort());
-  const endAll = (): void => endFrom(0);
-  signal.addEventListener('abort', endAll);
   let timer: NodeJS.Timeout | undefined;
-  const probes = await Promise.all(
-    requests.map(async ({ url, ending }, at) => {
-      const probe = await probeNode(url, new HttpRequest(transport, url, ending.signal), explain);
-      if (probe.state !== 'ready') return probe;
-      endFrom(at + 1);
-      timer ??= setTimeout(endAll, REMOTE_ORDER_MS);
-      return probe;
-    }),
-  );
-  clearTimeout(timer);
-  signal.removeEventListener('abort', endAll);
-  return probes;
+  const probes = requests.map(async ({ url, ending }, at) => {
+    const request = new HttpRequest(transport, url, AbortSignal.any([signal, ending.signal]));
+    const probe = await probeNode(url, request, explain);
+    if (probe.state !== 'ready') return probe;
+    endFrom(at + 1);
+    timer ??= setTimeout(endFrom, REMOTE_ORDER_MS, 0);
+    return probe;
+  });
+  return Promise.all(probes).finally(() => clearTimeout(timer));
 }
 
 /** The first of the results with the best state; undefined if nothing answers. */
@@ -80,16 +73,14 @@ export function bestOf(probes: readonly Probe[]): Probe | undefined {
 
 /** Names each address and its cause. Addresses with the same cause share it. */
 export function describeProbes(probes: readonly Probe[]): string {
-  const urlsOf = (cause: string): string[] =>
-    probes.filter((probe) => probe.cause === cause).map(({ url }) => url);
-  const causes = new Set(probes.map(({ cause }) => cause));
-  return [...causes].map((cause) => `${urlsOf(cause).join(', ')}: ${cause}`).join('; ');
+  const groups = [...Map.groupBy(probes, ({ cause }) => cause)];
+  return groups.map(([cause, same]) => `${same.map(({ url }) => url).join(', ')}: ${cause}`).join('; ');
 }
 
 async function probeNode(url: string, request: HttpRequest, explain: Explain): Promise<Probe> {
   const endsAt = performance.now() + REMOTE_PROBE_MS_MAX;
   try {
-    const { status } = await request.open('/readyz', READINESS, REMOTE_PROBE_MS_MAX);
+    const { status } = await request.open('/readyz', PLAIN_GET, REMOTE_PROBE_MS_MAX);
     const content = parse(await request.readAll(() => Math.max(1, endsAt - performance.now())));
     const said = content !== null && 'status' in content ? content.status : null;
     if (said === 'ready') return { url, state: 'ready', cause: 'the node is ready' };
@@ -109,8 +100,6 @@ async function probeNode(url: string, request: HttpRequest, explain: Explain): P
 export function whyNoAnswer(url: string, thrown: unknown): Trouble {
   const code = String(fieldsOf(thrown).code);
   const reason = reasonOf(thrown).trim();
-  const wrong = (cause: string): Trouble => ({ state: 'wrong', cause });
-  const down = (cause: string): Trouble => ({ state: 'down', cause });
   if (NOT_TRUSTED.test(code))
     return wrong(
       `the certificate is not trusted (${code}): give its root CA certificate with --ca FILE, or the certificate itself if it is self-signed`,

@@ -4,7 +4,17 @@ import { fstatSync, statSync } from 'node:fs';
 import { readTextFileOrPipe } from '../../config/input/textFile';
 import { StartError, toError } from '../../shared/errors';
 import { badArgument } from '../../shared/requestErrors';
-import type { Cluster } from './Cluster';
+
+/** The nodes that a program of the shell talks to. */
+export interface Cluster {
+  /** The nodes' URLs, or the data directories of local nodes. */
+  readonly endpoints: readonly string[];
+  /** Whether they are nodes of this machine, whose sockets need no token. */
+  readonly isLocal?: true;
+  readonly token?: string | undefined;
+  /** The certificates that https trusts, as PEM; undefined: those that Node.js trusts. */
+  readonly ca?: string | undefined;
+}
 
 /**
  * The options that name a cluster over HTTP. There is none for the token itself, since every user of a

@@ -7,10 +7,10 @@ import { isRecordKey } from '../../shared/consumers/records';
 import { NOTHING, onAbort, onTimeout } from '../../client/waits';
 import { toError } from '../../shared/errors';
 import { ConditionFailedError, RequestError, badArgument } from '../../shared/requestErrors';
-import { escapeControls } from '../../text/escapeControls';
+import { quoted } from '../../text/escapeControls';
 import { findCommand } from '../../prompt/commands/CommandTable';
 import { RECORD_RISK } from '../../prompt/commands/recordWarning';
-import { grouped } from '../../system/ProgressLine';
+import { grouped, countOf } from '../../system/ProgressLine';
 import type { ParsedCommand } from '../../prompt/commands/Command';
 import { kvDelete, kvList } from '../../prompt/commands/pairCommands';
 import type { ClusterOverHttp } from '../remote/ClusterOverHttp';
@@ -26,17 +26,6 @@ const DELETE_LAST_ANSWERS_MS = 2000;
 
 const INFO: ParsedCommand = { command: findCommand('info'), given: undefined };
 
-/** A summary of the pairs to delete, which the user confirms. */
-interface Count {
-  /** The index of the last log when the count began. No pair with a later put is deleted. */
-  readonly index: number;
-  readonly pairs: number;
-  /** The number of counted pairs that have a TTL. */
-  readonly withTtl: number;
-  readonly firstKey: string;
-  readonly lastKey: string;
-}
-
 /**
  * One execution of `kv delete --prefix`. It keeps one page in memory, and reads all pages twice: to count,
  * and to delete. Each delete has its pair's index as a condition.
@@ -45,7 +34,10 @@ interface Count {
  */
 export class PrefixDeletion {
   private counted = 0;
-  /** Counted pairs that are records of consumers. */
+  private firstKey = '';
+  private lastKey = '';
+  /** Counted pairs that have a TTL, and those that are records of consumers. */
+  private withTtl = 0;
   private records = 0;
   private deleted = 0;
   /** Pairs that were put after the count began. */
@@ -67,47 +59,45 @@ export class PrefixDeletion {
   async run({ isConfirmed, identity }: Pick<OneShot, 'isConfirmed' | 'identity'>): Promise<Output> {
     this.identity = identity;
     try {
-      const count = await this.count();
-      this.counted = count.pairs;
-      if (count.pairs > 0) {
-        if (isConfirmed !== true) await this.confirm(count);
-        await this.deleteUpTo(count.index);
+      const index = await this.count();
+      if (this.counted > 0) {
+        if (isConfirmed !== true) await this.confirm();
+        await this.deleteUpTo(index);
       }
-      return this.output(count.index);
+      return this.output(index);
     } catch (thrown) {
       throw this.failure(toError(thrown));
     }
   }
 
-  private async count(): Promise<Count> {
-    let count: Count | undefined;
+  /** Returns the index of the last log when the count began. No pair with a later put is deleted. */
+  private async count(): Promise<number> {
+    let index: number | undefined;
     for await (const page of this.pages()) {
-      count ??= { index: page.index, pairs: 0, withTtl: 0, firstKey: '', lastKey: '' };
-      const pairs = putUpTo(count.index, page.pairs);
-      this.records += pairs.filter(({ key }) => isRecordKey(key)).length;
-      count = {
-        index: count.index,
-        pairs: count.pairs + pairs.length,
-        withTtl: count.withTtl + pairs.filter(({ ttlMs }) => ttlMs !== undefined).length,
-        firstKey: count.firstKey || (pairs[0]?.key ?? ''),
-        lastKey: pairs.at(-1)?.key ?? count.lastKey,
-      };
-      this.shell.progress.show(`${pairsInWords(count.pairs)} counted`);
+      for (const { key, ttlMs } of putUpTo((index ??= page.index), page.pairs)) {
+        this.counted++;
+        if (ttlMs !== undefined) this.withTtl++;
+        if (isRecordKey(key)) this.records++;
+        this.firstKey ||= key;
+        this.lastKey = key;
+      }
+      this.shell.progress.show(`${countOf(this.counted, 'pair')} counted`);
     }
-    return count ?? { index: 0, pairs: 0, withTtl: 0, firstKey: '', lastKey: '' };
+    return index ?? 0;
   }
 
-  private async confirm({ pairs, withTtl, firstKey, lastKey }: Count): Promise<void> {
+  private async confirm(): Promise<void> {
+    const { counted: pairs, withTtl, firstKey, lastKey } = this;
     const { ask, progress } = this.shell;
     const keys = pairs === 1 ? quoted(firstKey) : `${quoted(firstKey)} to ${quoted(lastKey)}`;
     const locks = withTtl === 0 ? '' : `; ${grouped(withTtl)} with a TTL, which may be locks in use`;
-    const subject = `${pairsInWords(pairs)} with the prefix ${quoted(this.prefix)} (${keys}${locks})`;
+    const subject = `${countOf(pairs, 'pair')} with the prefix ${quoted(this.prefix)} (${keys}${locks})`;
     if (ask === undefined) throw badArgument(`this would delete ${subject}: to confirm, add --yes`);
     progress.clear();
     const warning =
       this.records === 0
         ? ''
-        : `The prefix covers records of consumers: ${pairsInWords(this.records)}. ${RECORD_RISK}\n`;
+        : `The prefix covers records of consumers: ${countOf(this.records, 'pair')}. ${RECORD_RISK}\n`;
     const answer = await ask(`${warning}Delete ${subject}? [y/N] `, this.interrupt);
     if (!isYes(answer)) throw badArgument('the answer was not yes');
   }
@@ -192,9 +182,9 @@ export class PrefixDeletion {
   private output(index: number): Output {
     const { prefix, counted, deleted, kept } = this;
     const others = counted === deleted ? '' : `, of ${grouped(counted)} that were counted`;
-    const note = `note: ${pairsInWords(kept)} with this prefix ${kept === 1 ? 'was' : 'were'} put after log ${index}, when the count began, and not deleted`;
+    const note = `note: ${countOf(kept, 'pair')} with this prefix ${kept === 1 ? 'was' : 'were'} put after log ${index}, when the count began, and not deleted`;
     return {
-      lines: [`${pairsInWords(deleted)} with the prefix ${quoted(prefix)} deleted${others}`],
+      lines: [`${countOf(deleted, 'pair')} with the prefix ${quoted(prefix)} deleted${others}`],
       result: { prefix, index, counted, deleted, kept },
       warnings: kept === 0 ? [] : [note],
     };
@@ -207,7 +197,7 @@ export class PrefixDeletion {
     const outcome =
       deleted + uncertain === 0
         ? 'nothing was deleted'
-        : `${grouped(deleted)} of ${pairsInWords(counted)} deleted${perhaps}: the same command counts and deletes the rest`;
+        : `${grouped(deleted)} of ${countOf(counted, 'pair')} deleted${perhaps}: the same command counts and deletes the rest`;
     const message = `${describeOneOfMany(error)}; ${outcome}`;
     return new PartialFailure(error, message, { counted, deleted, uncertain });
   }
@@ -225,12 +215,4 @@ function mayBeDone(thrown: unknown): boolean {
   return (
     !(thrown instanceof RequestError) || ['UNKNOWN_OUTCOME', 'INTERNAL', 'STALE_NONCE'].includes(thrown.code)
   );
-}
-
-function pairsInWords(count: number): string {
-  return `${grouped(count)} ${count === 1 ? 'pair' : 'pairs'}`;
-}
-
-function quoted(key: string): string {
-  return escapeControls(JSON.stringify(key));
 }

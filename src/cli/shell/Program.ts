@@ -29,7 +29,6 @@ export function isYes(answer: string): boolean {
   return /^\s*y(es)?\s*$/i.test(answer);
 }
 
-/** A program's final output and exit status. */
 export interface Output {
   /** Lines for stdout. */
   readonly lines?: readonly string[];

@@ -4,8 +4,7 @@ import { dataDirectoryOf } from '../../config/input/dataDirectory';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { MEMBER_NUMBER_MAX } from '../../limits/config';
 import { badArgument } from '../../shared/requestErrors';
-import { remoteClusterOf, type RemoteValues } from '../remote/remoteCluster';
-import type { Cluster } from '../remote/Cluster';
+import { remoteClusterOf, type RemoteValues, type Cluster } from '../remote/remoteCluster';
 
 export const NODE_OPTION = {
   node: { type: 'string', value: 'N', help: 'use node N of this machine (default: INDEX, or 0)' },

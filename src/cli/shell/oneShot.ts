@@ -1,4 +1,3 @@
-import type { Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { encodePayload } from '../../entry/payload';
 import { badArgument, RequestError } from '../../shared/requestErrors';
@@ -16,11 +15,10 @@ import type { ParsedCommand } from '../../prompt/commands/Command';
 import { erase, eraseWords } from '../../prompt/commands/eraseCommand';
 import { trimmedNote } from '../../prompt/commands/keyCommands';
 import { inspectEarlierNode, isEarlierRelease } from '../local/earlierNode';
-import type { Cluster } from '../remote/Cluster';
 import { ClusterOverHttp } from '../remote/ClusterOverHttp';
-import { stdoutJson } from '../process/stdoutJson';
-import { requireOwnStdin } from '../remote/remoteCluster';
-import type { CommandHelp, HelpResult } from '../../prompt/render/render';
+import { stdoutJson } from '../process/stdout';
+import { requireOwnStdin, type Cluster } from '../remote/remoteCluster';
+import type { CommandHelp } from '../../prompt/render/render';
 import { renderLogs } from '../../prompt/render/renderTables';
 import { endedWait, reportWhyWaiting } from '../../prompt/commands/WaitingWrites';
 import {
@@ -37,21 +35,19 @@ import { trim, trimQuestion, type TrimWords } from '../../prompt/commands/trimCo
 import { chosenNode } from './chosenNode';
 import { PrefixDeletion } from './PrefixDeletion';
 import type { Output, Shell } from './Program';
-import { ResultPrinter } from './ResultPrinter';
-import { shellHelp, type HelpRow } from './shellHelp';
-import { printPairs, readPairWords } from './shellPairs';
+import { resultPrinter } from './resultPrinter';
+import { shellHelp } from './shellHelp';
+import { readPairWords, printPairs } from './shellPairs';
 import type { OneShot } from './shellWords';
-import { warnOfRecordChange } from './warnOfRecordChange';
 import { requireOneCluster } from './urlVariable';
 import { valueFromInput } from './valueFromInput';
+import { warnOfRecordChange } from './warnOfRecordChange';
+import type { Pair } from '../../api';
 
 const ENDED_READ = 'interrupted before the node answered';
 const ENDED_ERASURE =
   'you ended the wait; the erasure may be committed, and the members then go on: run the command again to be sure';
 
-const IRREVERSIBLE: ReadonlySet<string | undefined> = new Set([trim.name, erase.name]);
-
-/** The environment of a command. */
 interface OneShotEnvironment extends Shell {
   /** Ends a `tail` that follows, and every wait. */
   readonly signal: AbortSignal;
@@ -60,7 +56,11 @@ interface OneShotEnvironment extends Shell {
 }
 
 /** Runs one command on a running node. `programs` are listed by its help. */
-export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly HelpRow[]): Promise<Output> {
+export async function runOneShot(
+  shot: OneShot,
+  shell: Shell,
+  programs: readonly CommandHelp[],
+): Promise<Output> {
   const [name] = shot.words;
   const plain =
     storesItsWords(name) || isPairCommand(name) || name === TRANSACTION ? null : parseCommand(shot);
@@ -75,7 +75,7 @@ export async function runOneShot(shot: OneShot, shell: Shell, programs: readonly
   const environment = { ...shell, isForPerson, signal: shell.catchSignals() };
   if (plain !== null && shot.follow) return follow(cluster, plain, shot, environment);
   const deletedPrefix = name === 'kv delete' ? shot.prefix : undefined;
-  if (IRREVERSIBLE.has(name) || deletedPrefix !== undefined)
+  if (name === trim.name || name === erase.name || deletedPrefix !== undefined)
     await requireOneCluster(shot.choice, cluster, shell.env, environment.signal).finally(() => {
       if (environment.signal.aborted)
         throw new RequestError('NODE_UNREACHABLE', `${ENDED_READ}; nothing was changed`);
@@ -124,11 +124,7 @@ async function answerOfPairs(
     return name === 'kv delete' && /[/*]$/.test(given.key) ? { ...output, warnings: [ONE_KEY_NOTE] } : output;
   }
   using node = new ClusterOverHttp(cluster);
-  await waitFor(
-    printPairs(node, given, { ...environment, json: shot.json }, environment.signal),
-    null,
-    environment,
-  );
+  await waitFor(printPairs(node, given, environment, shot.json), null, environment);
   return {};
 }
 
@@ -139,7 +135,7 @@ async function answer(
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { command } = parsed;
-  if (environment.isForPerson) await warnOfRecordChange(parsed, environment, environment.signal);
+  if (environment.isForPerson) await warnOfRecordChange(parsed, environment);
   using node = new ClusterOverHttp(cluster);
   const work = node.run(parsed).catch((thrown: unknown) => ofEarlierNode(cluster, command.name, thrown));
   const result = await waitFor(work, command.effect === 'write' ? cluster : null, environment).catch(
@@ -151,7 +147,8 @@ async function answer(
   const status = command.status && { status: command.status(result) };
   if (json) return { result, ...status };
   if (pairOptions?.raw === true) return { text: (result as Pair).value };
-  new ResultPrinter(environment, command.name).print((style) => command.render(result, style));
+  const print = resultPrinter(environment, command.name);
+  print((style) => command.render(result, style));
   return { warnings: command.caveats?.(result) ?? [], ...status };
 }
 
@@ -167,18 +164,21 @@ async function ofEarlierNode(
 }
 
 /** `help` works without a node. The user may need it to find out why no node runs. */
-function helpHere({ command, given }: ParsedCommand, { style }: Shell, programs: readonly HelpRow[]): Output {
+function helpHere(
+  { command, given }: ParsedCommand,
+  { style }: Shell,
+  programs: readonly CommandHelp[],
+): Output {
   const word = given as string;
   const program = programs.find(({ name }) => name === word);
-  const result: HelpResult = program === undefined ? helpOf(word) : { commands: [rowOf(program)] };
+  const details = `See ${word} --help for details.`;
+  const result = program
+    ? { commands: [{ name: word, usage: program.usage, summary: program.summary, details }] }
+    : helpOf(word);
   // At a shell, a command has more options than at a prompt, so its help is longer.
   const text =
-    isCommand(word) || word === KV ? shellHelp([word], { style, programs }) : command.render(result, style);
+    isCommand(word) || word === KV ? shellHelp(word, style, programs) : command.render(result, style);
   return { lines: [text], result };
-}
-
-function rowOf({ name, usage, summary }: HelpRow): CommandHelp {
-  return { name, usage, summary, details: `See ${name} --help for details.` };
 }
 
 /**
@@ -269,9 +269,9 @@ async function follow(
   environment: OneShotEnvironment,
 ): Promise<Output> {
   const { out, err, drained, signal } = environment;
-  const printer = new ResultPrinter(environment, parsed.command.name);
+  const print = resultPrinter(environment, parsed.command.name);
   const show = (entry: LogEntry): void =>
-    json ? out(stdoutJson(entry)) : printer.print((style) => renderLogs([entry], style));
+    json ? out(stdoutJson(entry)) : print((style) => renderLogs([entry], style));
   using node = new ClusterOverHttp(cluster, signal, (why) =>
     err(escapeControls(`${why}; waiting for ${cluster.isLocal ? 'this' : 'a'} node (Ctrl-C to stop)`)),
   );

@@ -1,4 +1,3 @@
-/** Parses and checks the arguments of a program. */
 import { parseArgs } from 'node:util';
 import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { toError } from '../../shared/errors';

@@ -3,17 +3,10 @@ import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import { DURATION_FORMS } from '../../text/duration';
 import { findCommand, COMMANDS } from '../../prompt/commands/CommandTable';
 import { isPairCommand, KV } from '../../prompt/commands/pairWords';
-import { renderHelp, type Style } from '../../prompt/render/render';
+import { renderHelp, type Style, type CommandHelp } from '../../prompt/render/render';
 import { TIME_FORMS } from './indexOrTime';
 import { optionRows } from './Program';
 import { COMMAND_OPTIONS } from './shellWords';
-
-/** One line of the help. */
-export interface HelpRow {
-  readonly name: string;
-  readonly usage: string;
-  readonly summary: string;
-}
 
 const OPTIONS = [
   ...optionRows(COMMAND_OPTIONS),
@@ -84,17 +77,14 @@ It waits for the running members, and ends with status 20 if a member is not don
 };
 
 /**
- * The output of `--help`. If the words begin with a command, it describes only that.
+ * The output of `--help`. With the name of a command, it describes only that.
  *
  * @throws RequestError BAD_COMMAND
  */
-export function shellHelp(
-  [name]: readonly string[],
-  { style, programs }: { readonly style: Style; readonly programs: readonly HelpRow[] },
-): string {
+export function shellHelp(name: string | undefined, style: Style, programs: readonly CommandHelp[]): string {
   if (name === KV)
     return COMMANDS.filter((each) => isPairCommand(each.name))
-      .map((each) => shellHelp([each.name], { style, programs }))
+      .map((each) => shellHelp(each.name, style, programs))
       .join('\n\n');
   if (name !== undefined) {
     const { usage, summary } = findCommand(name);

@@ -3,11 +3,11 @@ import type { PairPage } from '../../api';
 import { keyBytes } from '../../entry/payload';
 import { kvList } from '../../prompt/commands/pairCommands';
 import { pairWords, type PairCommandName, type PairWords } from '../../prompt/commands/pairWords';
-import { stdoutJson } from '../process/stdoutJson';
+import { stdoutJson } from '../process/stdout';
 import { requireOwnStdin } from '../remote/remoteCluster';
 import type { ClusterOverHttp } from '../remote/ClusterOverHttp';
 import type { Shell } from './Program';
-import { ResultPrinter } from './ResultPrinter';
+import { resultPrinter } from './resultPrinter';
 import type { OneShot } from './shellWords';
 import { valueFromInput } from './valueFromInput';
 
@@ -33,16 +33,15 @@ export async function readPairWords(
 export async function printPairs(
   node: ClusterOverHttp,
   given: PairWords,
-  shell: Shell & Pick<OneShot, 'json'>,
-  signal: AbortSignal,
+  shell: Shell & { readonly signal: AbortSignal },
+  json: boolean,
 ): Promise<void> {
-  const { json, out, drained } = shell;
-  const printer = new ResultPrinter(shell, kvList.name);
+  const { out, drained, signal } = shell;
+  const print = resultPrinter(shell, kvList.name);
   for (let { after } = given; ;) {
     const result = (await node.run({ command: kvList, given: { ...given, after } })) as PairPage;
     if (json) out(stdoutJson({ command: kvList.name, ok: true, result }));
-    else if (result.pairs.length > 0 || after === given.after)
-      printer.print((style) => kvList.render(result, style));
+    else if (result.pairs.length > 0 || after === given.after) print((style) => kvList.render(result, style));
     if (result.next === null) break;
     after = result.next;
     await drained(signal);

@@ -11,6 +11,7 @@ import { requireOwnStdin } from '../remote/remoteCluster';
 import type { ParsedCommand } from '../../prompt/commands/Command';
 import { oneFile } from './parseOptions';
 import type { OneShot } from './shellWords';
+import { readAtMost } from './valueFromInput';
 
 /** @throws RequestError BAD_ARGUMENT, TOO_LARGE; FileError FILE_FAILED */
 export async function readTransaction({ words: [, ...words], choice }: OneShot): Promise<ParsedCommand> {
@@ -28,20 +29,11 @@ export async function readTransaction({ words: [, ...words], choice }: OneShot):
 
 /** Reads a file, or stdin for `-`. It stops with TOO_LARGE after HTTP_WRITE_BYTES_MAX bytes. */
 async function readAll(file: string, source: string): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  try {
-    for await (const chunk of (file === '-'
-      ? process.stdin
-      : createReadStream(file)) as AsyncIterable<Buffer>) {
-      chunks.push(chunk);
-      length += chunk.length;
-      if (length > HTTP_WRITE_BYTES_MAX) break;
-    }
-  } catch (cause) {
+  const input = file === '-' ? process.stdin : createReadStream(file);
+  const bytes = await readAtMost(input, HTTP_WRITE_BYTES_MAX).catch((cause: unknown) => {
     throw new FileError('FILE_FAILED', `${source} cannot be read (${toError(cause).message})`, { cause });
-  }
-  if (length <= HTTP_WRITE_BYTES_MAX) return Buffer.concat(chunks);
+  });
+  if (bytes !== null) return bytes;
   throw tooLarge(source, `${HTTP_WRITE_BYTES_MAX} bytes`);
 }
 

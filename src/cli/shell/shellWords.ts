@@ -10,7 +10,7 @@ import {
   type PairOptions,
 } from '../../prompt/commands/pairWords';
 import { REMOTE_OPTIONS } from '../remote/remoteCluster';
-import { checkPrefix } from './checkPrefix';
+import { checkPrefix } from './prefixOption';
 import { NODE_OPTION, type NodeChoice } from './chosenNode';
 import { indexOrTime } from './indexOrTime';
 import type { Values } from './parseOptions';

@@ -1,10 +1,9 @@
 /** MOKKA_URL wins over DATA_DIR and INDEX. But an irreversible command must not go to the wrong cluster. */
 import { dataDirectoryOf } from '../../config/input/dataDirectory';
-import { RequestError } from '../../shared/requestErrors';
+import { RequestError, badArgument } from '../../shared/requestErrors';
 import { numberOfNode, runningNodesIn } from '../local/runningNodes';
-import type { Cluster } from '../remote/Cluster';
 import { ClusterOverHttp } from '../remote/ClusterOverHttp';
-import { nonEmpty } from '../remote/remoteCluster';
+import { nonEmpty, type Cluster } from '../remote/remoteCluster';
 import type { NodeChoice } from './chosenNode';
 
 /**
@@ -49,8 +48,7 @@ async function requireSameCluster(directory: string, cluster: Cluster, signal?: 
   };
   if (local !== null && remote !== null ? local === remote : await shareAMember()) return;
   const urls = cluster.endpoints.join();
-  throw new RequestError(
-    'BAD_ARGUMENT',
+  throw badArgument(
     `MOKKA_URL names ${nameOf(remote)} at ${urls}, but DATA_DIR or INDEX names ${nameOf(local)} in ${directory}. ` +
       `Nothing was changed: choose the first with --url ${urls}, or the second by unsetting MOKKA_URL`,
   );

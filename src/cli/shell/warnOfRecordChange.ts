@@ -15,8 +15,7 @@ const RECORD_WARNING_MS = 8000;
  */
 export async function warnOfRecordChange(
   { command, given }: ParsedCommand,
-  { ask, err }: Pick<Shell, 'ask' | 'err'>,
-  signal: AbortSignal,
+  { ask, err, signal }: Shell & { readonly signal: AbortSignal },
 ): Promise<void> {
   const warning = recordWarning(command, given);
   if (warning === null || ask === undefined) return;

@@ -43,10 +43,8 @@ export const IMPORT_REPEAT_LOGS_MAX = 512;
  */
 const IMPORT_REPEAT_DEADLINE_MS = 1_800_000;
 
-/** The calls of the client that an import uses. */
 export type ImportClient = Pick<LogClient, 'appendMany' | 'get' | 'since'>;
 
-/** The client, signal and callbacks that an import needs. */
 export interface ImportParts {
   /** A client of the cluster, with this session. */
   connect(session: string): ImportClient;

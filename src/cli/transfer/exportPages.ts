@@ -3,12 +3,10 @@ import { indexAt, lastIndex, type GetLog } from '../../client/reads/findIndex';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { TRANSFER_FIRST_DEADLINE_MS } from '../../limits/transfer';
 import { exportPairs, putOf, type ExportedLog, type ReadPairs } from './exportPairs';
-import { laterEnds } from './laterEnds';
 import { readAhead } from './readAhead';
 import { withEnding } from './transferErrors';
 import { type Pair } from '../../api';
 
-/** The calls of the client that an export uses. */
 export type ExportClient = Pick<LogClient, 'get' | 'info'> & {
   entries(options: EntriesOptions): Promise<LogPage>;
 };
@@ -29,7 +27,6 @@ interface Range {
   readonly to: number;
 }
 
-/** Where an export goes. */
 export interface ExportOutput {
   /** Writes logs. Resolves when the output can take more. */
   write(logs: readonly ExportedLog[]): Promise<void>;
@@ -54,6 +51,7 @@ export async function exportPages(
   output: ExportOutput,
 ): Promise<void> {
   const { key, keyPrefix } = selection;
+  const keys = { ...(key !== undefined && { key }), ...(keyPrefix !== undefined && { keyPrefix }) };
   let outcome = 'nothing was exported';
   try {
     const info = await client.info({ deadline: TRANSFER_FIRST_DEADLINE_MS });
@@ -64,13 +62,7 @@ export async function exportPages(
     const identity = info.identity ?? (await client.info()).identity ?? null;
     const read = async (from: number): Promise<LogPage> => {
       if (from > end) return { logs: [], next: from, upToDate: true };
-      return client.entries({
-        from,
-        limit: PAGE_LOGS_MAX,
-        identity,
-        ...(key === undefined ? {} : { key }),
-        ...(keyPrefix === undefined ? {} : { keyPrefix }),
-      });
+      return client.entries({ from, limit: PAGE_LOGS_MAX, identity, ...keys });
     };
     const { from, page: first } = await firstPage(read, range);
     const isWhole = (selection.from ?? selection.to) === undefined;
@@ -155,5 +147,22 @@ async function firstPage(
       if (thrown.floor < from) throw thrown;
       from = thrown.floor + 1;
     }
+  }
+}
+
+/**
+ * Yields each index to which an export must go on after its `end`, because an erasure has overtaken it. That
+ * may have taken the put of a pair, and the write that replaced it comes before the erasure. The caller reads
+ * up to each index before it asks for the next one.
+ */
+export async function* laterEnds(
+  client: Pick<LogClient, 'info'>,
+  end: number,
+  max = Infinity,
+): AsyncGenerator<number> {
+  for (let last = end; last < max; yield last) {
+    const { erasedTo = 0 } = await client.info();
+    if (erasedTo <= last) return;
+    last = Math.min(erasedTo, max);
   }
 }

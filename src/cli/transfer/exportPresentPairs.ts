@@ -4,11 +4,11 @@ import type { LogClient, LogEntry, LogPage } from '../../client';
 import { RequestError, TrimmedError } from '../../shared/requestErrors';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { LIST_BYTES_MAX } from '../../limits/reads';
-import { grouped } from '../../system/ProgressLine';
-import { putOf, type ExportedLog } from './exportPairs';
-import { laterEnds } from './laterEnds';
+import { grouped, countOf } from '../../system/ProgressLine';
+import { putOf } from './exportPairs';
 import { PairSpool } from './PairSpool';
 import { withEnding } from './transferErrors';
+import { type ExportOutput, laterEnds } from './exportPages';
 
 /**
  * How many times `export --pairs` tries to read all pairs, if trims remove the logs between two pages. Only
@@ -23,13 +23,9 @@ export interface PairSource extends Pick<LogClient, 'info'> {
   readonly logs: { read(from: number, to: number, limit: number): Promise<LogPage> };
 }
 
-export interface PairOutput {
-  /** Writes puts. Resolves when the output can take more. */
-  write(puts: readonly ExportedLog[]): Promise<void>;
+export interface PairOutput extends Omit<ExportOutput, 'onProgress'> {
   /** Is called with the state of the work, in words. */
   onProgress(text: string): void;
-  /** Is called with a sentence for the user. */
-  note(text: string): void;
 }
 
 /** The last state of each key that has changed after its page was read; null: deleted. */
@@ -56,7 +52,7 @@ export async function exportPresentPairs(source: PairSource, output: PairOutput)
         count += pairs.length;
         output.onProgress(`${grouped(count)} pairs written`);
       }
-      output.note(`${grouped(count)} ${count === 1 ? 'pair' : 'pairs'} exported, as of log ${index}`);
+      output.note(`${countOf(count, 'pair')} exported, as of log ${index}`);
       return;
     } catch (thrown) {
       if (!(thrown instanceof TrimmedError)) throw withEnding(thrown, outcome);

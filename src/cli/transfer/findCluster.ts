@@ -4,8 +4,7 @@ import { requireWorkingDirectory } from '../../config/input/workingDirectory';
 import { StartError } from '../../shared/errors';
 import { identityOf } from '../local/localNodes';
 import { nodesIn, runningNodesIn } from '../local/runningNodes';
-import type { Cluster } from '../remote/Cluster';
-import { remoteClusterOf, type RemoteValues } from '../remote/remoteCluster';
+import { remoteClusterOf, type RemoteValues, type Cluster } from '../remote/remoteCluster';
 import { localDirectory } from '../shell/chosenNode';
 
 /** Describes the default of {@link findCluster} in --help. */

@@ -7,7 +7,6 @@ import { RequestError, badArgument } from '../../shared/requestErrors';
 import { VALUE_BYTES_MAX } from '../../limits/log';
 import { jsonFields, stringOf, type JsonField } from './jsonFields';
 
-/** A log of the input. */
 export interface InputLog {
   readonly key: string;
   readonly value: string;

@@ -11,47 +11,32 @@ import { FORMAT_ADVICE, logOfLine, type InputLog } from './logOfLine';
  * @throws RequestError BAD_ARGUMENT or TOO_LARGE at the first bad line; the errors of `chunks`
  */
 export async function* readLogs(chunks: AsyncIterable<Buffer>, name: string): AsyncGenerator<InputLog[]> {
-  const lines = new LogLines(name);
-  for await (const chunk of chunks) yield* lines.logsOf(chunk);
-  yield* lines.logsOf(null);
-}
-
-class LogLines {
-  private readonly reader = new LineReader(IMPORT_LINE_BYTES_MAX);
-  /** The number of the line that is being read. */
-  private line = 1;
-
-  constructor(private readonly name: string) {}
-
-  /** @param chunk null: the input has ended */
-  *logsOf(chunk: Buffer | null): Generator<InputLog[]> {
-    if (chunk === null) this.reader.end();
-    else this.reader.push(chunk);
+  const reader = new LineReader(IMPORT_LINE_BYTES_MAX);
+  let line = 1;
+  function* completeLines(): Generator<InputLog[]> {
     const logs: InputLog[] = [];
-    const failure = this.readInto(logs);
-    yield logs;
-    if (failure !== null)
-      throw new RequestError(failure.code, `line ${this.line} of ${this.name}: ${failure.message}`);
-  }
-
-  /** Returns the fault of the first bad line, if there is one. */
-  private readInto(logs: InputLog[]): RequestError | null {
-    const { reader } = this;
-    for (let line = reader.next(); line !== null; line = reader.next()) {
-      if (line instanceof RefusedLine) return line.error.code === 'TOO_LARGE' ? tooLong() : notUtf8();
-      // `trim` removes a byte-order mark too. Files that were joined have one in the middle.
-      const text = line.trim();
-      try {
-        if (text !== '') logs.push(logOfLine(text, this.line));
-      } catch (thrown) {
-        if (thrown instanceof RequestError) return thrown;
-        throw thrown;
+    try {
+      for (let read = reader.next(); read !== null; read = reader.next(), line++) {
+        if (read instanceof RefusedLine) throw read.error.code === 'TOO_LARGE' ? tooLong() : notUtf8();
+        // `trim` removes a byte-order mark too. Files that were joined have one in the middle.
+        const text = read.trim();
+        if (text !== '') logs.push(logOfLine(text, line));
       }
-      this.line++;
+      // A line that is too long is refused at once, since its end may never come.
+      if (reader.unfinishedBytes > IMPORT_LINE_BYTES_MAX) throw tooLong();
+    } catch (thrown) {
+      if (!(thrown instanceof RequestError)) throw thrown;
+      yield logs;
+      throw new RequestError(thrown.code, `line ${line} of ${name}: ${thrown.message}`);
     }
-    // A line that is too long is refused at once, since its end may never come.
-    return reader.unfinishedBytes > IMPORT_LINE_BYTES_MAX ? tooLong() : null;
+    yield logs;
   }
+  for await (const chunk of chunks) {
+    reader.push(chunk);
+    yield* completeLines();
+  }
+  reader.end();
+  yield* completeLines();
 }
 
 function tooLong(): RequestError {

@@ -4,7 +4,6 @@ import { escapeControlsInJson } from '../../text/escapeControls';
 import { JoinedTexts } from '../../text/JoinedTexts';
 import type { PromptTurns } from './CommandLoad';
 
-/** The callbacks of an {@link AnswerWriter}, and the scheduler that limits its time on the event loop. */
 export interface WriterEnvironment {
   /** Called when the writer is writable again. */
   readonly onDrain: () => void;
@@ -32,8 +31,6 @@ export class AnswerWriter {
   );
   /** The rest of a long answer. */
   private pieces: Iterator<string> | null = null;
-  /** Whether the long answer will be continued in a later turn of the event loop. */
-  private isResumeScheduled = false;
   private closed = false;
   private onIdle: () => void = () => undefined;
 
@@ -41,7 +38,7 @@ export class AnswerWriter {
     private readonly output: Writable & { readonly isTTY?: boolean },
     private readonly environment: WriterEnvironment,
   ) {
-    output.on('drain', () => this.resume());
+    output.on('drain', this.resume);
     // The listener must stay, since a closed stdout reports an error for each write.
     output.on('error', () => this.close());
     output.on('close', () => this.close());
@@ -80,7 +77,7 @@ export class AnswerWriter {
     if (this.pieces === null) return;
     while (!this.output.writableNeedDrain) {
       if (this.environment.turns.over) {
-        this.resumeSoon();
+        this.environment.turns.soon(this.resume);
         return;
       }
       const piece = this.pieces.next();
@@ -93,19 +90,10 @@ export class AnswerWriter {
     }
   }
 
-  private resumeSoon(): void {
-    if (this.isResumeScheduled) return;
-    this.isResumeScheduled = true;
-    this.environment.turns.soon(() => {
-      this.isResumeScheduled = false;
-      this.resume();
-    });
-  }
-
-  private resume(): void {
+  private readonly resume = (): void => {
     this.writePieces();
     if (this.isWritable) this.environment.onDrain();
-  }
+  };
 
   private endPieces(): void {
     this.pieces = null;
@@ -127,16 +115,8 @@ export type TextPieces = string | Iterable<string>;
 export function* piecesOf(text: string): Generator<string> {
   for (let start = 0; start < text.length;) {
     let end = Math.min(start + ANSWER_PIECE_LENGTH, text.length);
-    if (isHighSurrogate(text.charCodeAt(end - 1)) && isLowSurrogate(text.charCodeAt(end))) end++;
+    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;
     yield text.slice(start, end);
     start = end;
   }
-}
-
-function isLowSurrogate(code: number): boolean {
-  return code >= 0xdc00 && code < 0xe000;
-}
-
-function isHighSurrogate(code: number): boolean {
-  return code >= 0xd800 && code < 0xdc00;
 }

@@ -98,7 +98,6 @@ export class BudgetPart {
     this.forced += bytes;
   }
 
-  /** Releases bytes. */
   release(bytes: number): void {
     const before = this.sharedAt(this.held);
     this.held -= bytes;
@@ -117,7 +116,7 @@ export class BudgetPart {
  * come, first served.
  */
 export class PromptTurns {
-  private waiting: (() => void)[] = [];
+  private readonly waiting = new Set<() => void>();
   private scheduled = false;
   private endsAt: number | null = null;
 
@@ -131,9 +130,9 @@ export class PromptTurns {
     return performance.now() >= this.endsAt;
   }
 
-  /** Runs work in the next turn of the event loop that has time for it. */
+  /** Runs work in the next turn of the event loop that has time for it: once, however often it is given. */
   soon(work: () => void): void {
-    this.waiting.push(work);
+    this.waiting.add(work);
     this.schedule();
   }
 
@@ -146,10 +145,10 @@ export class PromptTurns {
   private begin(): void {
     this.scheduled = false;
     this.endsAt = null;
-    const waiting = this.waiting;
-    this.waiting = [];
-    let done = 0;
-    while (done < waiting.length && !this.over) waiting[done++]?.();
-    this.waiting = [...waiting.slice(done), ...this.waiting];
+    for (const work of [...this.waiting]) {
+      if (this.over) return;
+      this.waiting.delete(work);
+      work();
+    }
   }
 }

@@ -23,13 +23,9 @@ export interface ClusterStatus {
   readonly consumerProblem?: string;
 }
 
-/** The calls of the command `transaction`. */
-type CommandTransactions = Pick<NodeTransactions, 'transact' | 'check'>;
-
-/** The node on which commands run. */
 export interface CommandNode extends ClusterNode {
   readonly pairs: PairReader;
-  readonly transactions: CommandTransactions;
+  readonly transactions: Pick<NodeTransactions, 'transact' | 'check'>;
   readonly erasures: ErasureApi;
   /** Reads pages of logs. Only a node of this process has them in their stored form. */
   readonly storedLogs: { page(options: PageOptions): Promise<StoredPage | LogPage> };
@@ -37,7 +33,6 @@ export interface CommandNode extends ClusterNode {
   readonly consumers?: Pick<ConsumerApi, 'recent'> | undefined;
 }
 
-/** The environment in which a command runs. */
 export interface CommandContext {
   readonly node: CommandNode;
   /** All available commands. If left out, those of a node. */
@@ -88,11 +83,9 @@ export interface LineOptions {
 export interface Command<Arguments = unknown, Result = unknown> {
   /** The command's name: one word, or `kv` and a second word. */
   readonly name: string;
-  /** Other names of the command. */
   readonly synonyms?: readonly string[];
   /** The name with the arguments, as help shows them. */
   readonly usage: string;
-  /** A short description. */
   readonly summary: string;
   /** Further details, in sentences. */
   readonly details?: string;
@@ -142,7 +135,6 @@ export interface Command<Arguments = unknown, Result = unknown> {
   follow?(result: Result): { readonly from: number; readonly key: string | undefined };
 }
 
-/** A command with its parsed arguments. */
 export interface ParsedCommand {
   readonly command: Command;
   readonly given: unknown;

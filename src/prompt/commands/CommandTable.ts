@@ -2,12 +2,12 @@
 import { toError } from '../../shared/errors';
 import { badArgument, RequestError, UnknownFieldsError } from '../../shared/requestErrors';
 import { consumerProblem } from '../../text/consumerProblem';
-import { escapeControls } from '../../text/escapeControls';
+import { quoted } from '../../text/escapeControls';
 import { PAGE_LOGS_MAX } from '../../shared/limits';
 import { LIST_ENTRIES_DEFAULT } from '../../limits/reads';
 import type { NodeInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
-import { paint, renderEntry, renderHelp, renderInfo, wrap, type HelpResult } from '../render/render';
+import { renderEntry, renderHelp, renderInfo, type HelpResult, renderProblem } from '../render/render';
 import { renderList, renderStatus, type LogList } from '../render/renderTables';
 import { entryJson, listJson } from './entryJson';
 import { erase } from './eraseCommand';
@@ -143,10 +143,7 @@ const status: Command<undefined, ClusterStatus> = {
     return { members, level, ...(problem !== undefined && { consumerProblem: problem }) };
   },
   render: ({ members, level, consumerProblem: problem }, style) =>
-    renderStatus(members, style, level) +
-    (problem === undefined
-      ? ''
-      : `\n${paint(wrap(escapeControls(problem), style.columns), 'yellow', style)}`),
+    renderStatus(members, style, level) + (problem === undefined ? '' : `\n${renderProblem(problem, style)}`),
 };
 
 const help: PromptCommand<string, HelpResult> = {
@@ -189,10 +186,8 @@ export function helpOf(word: string, commands: readonly Command[] = COMMANDS): H
     };
   if (isProgram(word))
     throw badArgument(`${word} is a program: run npx mokka-cluster ${word} --help at a shell`);
-  const errors = parseErrorHelp(
-    word,
-    commands.map(({ name }) => name),
-  );
+  const names = commands.map(({ name }) => name);
+  const errors = parseErrorHelp(word, names);
   if (errors !== null) return { errors };
   return { commands: commands.map(({ name, usage, summary }) => ({ name, usage, summary })) };
 }
@@ -256,11 +251,11 @@ export function splitLine(line: string): SplitLine | null {
 
 function splitWord(line: string): SplitLine | null {
   let start = 0;
-  while (isBlank(line, start)) start++;
+  while (line[start] === ' ' || line[start] === '\t' || line[start] === BYTE_ORDER_MARK) start++;
   if (start === line.length) return null;
   // A no-break space before the name becomes a part of it, so that the error can name that cause.
   let end = start + 1;
-  while (end < line.length && !endsName(line, end)) end++;
+  while (end < line.length && line[end] !== ' ' && line[end] !== NO_BREAK_SPACE) end++;
   return { name: line.slice(start, end), text: line.slice(end + 1) };
 }
 
@@ -317,7 +312,6 @@ function refusalOf(command: Command, text: string): string | null {
   }
 }
 
-/** Whether a node has a command of this name. */
 export function isCommand(name: string): boolean {
   return [...COMMANDS, ...FOR_PROGRAMS].some((each) => isNamed(each, name));
 }
@@ -346,8 +340,7 @@ export function unknownCommand(
   const isInName = withPlainSpaces(name).replace(/\b \b/, '') === nearest;
   const advice =
     cause ?? separatorAdvice(name) ?? (isInName ? null : spaceAdvice(name)) ?? clusterAdvice(name) ?? guess;
-  const shown = escapeControls(JSON.stringify(shownName(name)));
-  return new RequestError('BAD_COMMAND', `there is no command ${shown}: ${advice}`);
+  return new RequestError('BAD_COMMAND', `there is no command ${quoted(shownName(name))}: ${advice}`);
 }
 
 /** A command's name for an answer, cut if it is long. */
@@ -355,21 +348,9 @@ export function shownName(name: string): string {
   return name.length <= NAME_SHOWN_MAX ? name : `${name.slice(0, NAME_SHOWN_MAX)}…`;
 }
 
-const TAB = 0x09;
-const SPACE = 0x20;
 /** Some keyboards type this instead of a space, and text copied from web pages contains it. */
-const NO_BREAK_SPACE = 0xa0;
-const BYTE_ORDER_MARK = 0xfeff;
-
-function isBlank(text: string, at: number): boolean {
-  const code = text.charCodeAt(at);
-  return code === SPACE || code === TAB || code === BYTE_ORDER_MARK;
-}
-
-function endsName(text: string, at: number): boolean {
-  const code = text.charCodeAt(at);
-  return code === SPACE || code === NO_BREAK_SPACE;
-}
+const NO_BREAK_SPACE = '\u00a0';
+const BYTE_ORDER_MARK = '\ufeff';
 
 /** Parses the index that a command needs. The error says whether it is missing or malformed. */
 function parseIndex(text: string, need: string, usage: string): number {

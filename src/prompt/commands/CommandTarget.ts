@@ -1,27 +1,24 @@
 import type { NodeInfo } from '../../api';
 import type { LogList } from '../render/renderTables';
 import type { Command, CommandContext } from './Command';
-import { listLogs, type TailedLog } from './logLists';
+import type { TailedLog } from './logLists';
 import { isReserved } from '../../shared/consumers/records';
 import { badArgument } from '../../shared/requestErrors';
+import { findCommand } from './CommandTable';
 
 /** The node that runs a prompt's commands, in this process or in another one. */
 export interface CommandTarget extends Pick<CommandContext, 'commands' | 'load'> {
   /** Runs a command, when the prompt's queue starts it. */
   readonly run: (command: Command, given: unknown) => Promise<unknown>;
-  readonly info: () => Promise<NodeInfo>;
-  /** Reads at most `count` logs from an index on, for a `tail` that shows new logs. */
-  readonly list: (from: number, count: number) => Promise<LogList>;
 }
 
 /** Runs commands on a node in this process. */
 export function localTarget(context: CommandContext): CommandTarget {
-  return {
-    ...context,
-    run: (command, given) => command.run(context, given),
-    info: () => context.node.getDb().getState().getInfo(),
-    list: (from, count) => listLogs(context.node, from, count),
-  };
+  return { ...context, run: (command, given) => command.run(context, given) };
+}
+
+export function infoOf(target: CommandTarget): Promise<NodeInfo> {
+  return target.run(findCommand('info'), undefined) as Promise<NodeInfo>;
 }
 
 /**
@@ -30,10 +27,10 @@ export function localTarget(context: CommandContext): CommandTarget {
  */
 export function sourceOf(target: CommandTarget, key?: string): TailedLog {
   return {
-    committedIndex: async () => (await target.info()).committedIndex,
+    committedIndex: async () => (await infoOf(target)).committedIndex,
     list: async (from, count) => {
       if (isReserved(key ?? '')) throw badArgument('follow this key at a shell, with tail --follow --key');
-      const { logs, next } = await target.list(from, count);
+      const { logs, next } = (await target.run(findCommand('list'), { from, count })) as LogList;
       return { logs: logs.filter(({ log }) => key === undefined || log.key === key), next };
     },
   };

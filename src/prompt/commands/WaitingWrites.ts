@@ -1,4 +1,3 @@
-import { toError } from '../../shared/errors';
 import { RequestError } from '../../shared/requestErrors';
 import type { NodeInfo } from '../../api';
 
@@ -26,23 +25,18 @@ export class WaitingWrites {
   interrupt(): boolean {
     if (this.waiting.size === 0) return false;
     for (const reject of this.waiting) reject(endedWait());
+    this.waiting.clear();
+    this.stopWatching();
     return true;
   }
 
   /** Settles as `write` does, unless {@link interrupt} rejects it first with UNKNOWN_OUTCOME. */
   wait<Stored>(write: Promise<Stored>): Promise<Stored> {
-    return new Promise((resolve, reject) => {
-      if (this.waiting.size === 0) this.stopWatching = reportWhyWaiting(this.getInfo, this.notify);
-      const end = (act: () => void): void => {
-        if (this.waiting.delete(interrupted) && this.waiting.size === 0) this.stopWatching();
-        act();
-      };
-      const interrupted = (error: RequestError): void => end(() => reject(error));
-      this.waiting.add(interrupted);
-      write.then(
-        (stored) => end(() => resolve(stored)),
-        (thrown: unknown) => end(() => reject(toError(thrown))),
-      );
+    const { promise: interrupted, reject } = Promise.withResolvers<never>();
+    if (this.waiting.size === 0) this.stopWatching = reportWhyWaiting(this.getInfo, this.notify);
+    this.waiting.add(reject);
+    return Promise.race([write, interrupted]).finally(() => {
+      if (this.waiting.delete(reject) && this.waiting.size === 0) this.stopWatching();
     });
   }
 }
@@ -65,10 +59,7 @@ export function reportWhyWaiting(
   const poll = async (): Promise<void> => {
     if (polling) return;
     polling = true;
-    const problem = await getInfo().then(
-      (info) => info.problem,
-      () => null,
-    );
+    const { problem } = await getInfo().catch(() => ({ problem: null }));
     polling = false;
     if (problem === null || ended) return;
     end();

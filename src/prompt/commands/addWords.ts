@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { PushOptions } from '../../api';
 import { badArgument } from '../../shared/requestErrors';
 import { checkBareKey, checkLineValue } from './storedWords';
+import { wholeNumber } from './wholeNumber';
 
 /** The condition of an add. Without one the log is always stored. */
 export type AddCondition = Pick<PushOptions, 'ifLast' | 'ifKeyLast'>;
@@ -22,7 +23,6 @@ export const NO_PUSH = { session: '0'.repeat(16), nonce: 0 };
  */
 const CONDITIONAL = ['add_log_if', 'add_log_if_key'] as const;
 
-/** The name of a command that adds a log under a condition. */
 export type ConditionalAdd = (typeof CONDITIONAL)[number];
 
 /** Whether a command is an add, whose arguments are never read as options. */
@@ -77,9 +77,9 @@ export function parseConditionalAdd(name: ConditionalAdd, text: string): AddWord
 
 /** Parses the index before the key, which is the condition. @throws RequestError BAD_ARGUMENT */
 export function parseCondition(name: ConditionalAdd, word: string): AddCondition {
-  const index = /^(?:0|[1-9]\d{0,15})$/.test(word) ? Number(word) : NaN;
+  const index = wholeNumber(word, 0);
   const ofKey = name === 'add_log_if_key';
-  if (Number.isSafeInteger(index)) return ofKey ? { ifKeyLast: index } : { ifLast: index };
+  if (index !== null) return ofKey ? { ifKeyLast: index } : { ifLast: index };
   throw badArgument(
     `${name} needs the index of the ${ofKey ? 'key’s ' : ''}last log, 0 for none, before the key: ${name} INDEX KEY VALUE…`,
   );
@@ -110,7 +110,10 @@ export function parseExactAdd(text: string): AddWords {
  */
 export function readKey(text: string, usage: string): { key: string; end: number } {
   const start = keyStart(text);
-  return text[start] === QUOTE ? quotedKey(text, start, usage) : plainKey(text, start);
+  if (text[start] === QUOTE) return quotedKey(text, start, usage);
+  const space = text.indexOf(' ', start);
+  const end = space === -1 ? text.length : space;
+  return { key: text.slice(start, end), end };
 }
 
 function keyStart(text: string): number {
@@ -119,26 +122,17 @@ function keyStart(text: string): number {
   return start;
 }
 
-function plainKey(text: string, start: number): { key: string; end: number } {
-  const space = text.indexOf(' ', start);
-  const end = space === -1 ? text.length : space;
-  return { key: text.slice(start, end), end };
-}
-
 function quotedKey(text: string, start: number, usage: string): { key: string; end: number } {
   for (let at = start + 1; at < text.length; at++) {
-    const character = text[at] ?? '';
+    const character = text[at];
     if (character === QUOTE)
       return { key: text.slice(start + 1, at).replace(/\\(["\\])/g, '$1'), end: at + 1 };
-    if (character === '\\') at++;
-    const taken = text[at] ?? '';
-    if (character === '\\' && taken !== QUOTE && taken !== '\\')
+    if (character === '\\' && text[++at] !== QUOTE && text[at] !== '\\')
       throw badArgument('in a quoted key, a backslash may only come before " or \\');
   }
   throw badArgument(`the key has no closing ": write ${usage}, with \\" for a quote inside the key`);
 }
 
-/** Encodes a text as UTF-8 in base64. */
 export function toBase64(text: string): string {
   return Buffer.from(text).toString('base64');
 }

@@ -1,4 +1,3 @@
-/** The command `erase`. */
 import type { KeyOptions } from '../../api';
 import { toLogEntry } from '../../entry/Entry';
 import { keyBytes } from '../../entry/payload';

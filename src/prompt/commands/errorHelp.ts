@@ -3,17 +3,10 @@ import { badArgument, type RequestErrorCode } from '../../shared/requestErrors';
 import type { ErrorHelp } from '../render/render';
 import { nearestName } from './suggestions';
 
-/**
- * For each code that a user can see: the exit status of a program that ends with it, its meaning, and advice.
- */
-type Rows = Readonly<
-  Record<
-    RequestErrorCode | StartErrorCode | FileErrorCode | 'INVARIANT',
-    readonly [number | null, string, string]
-  >
->;
+type Row = readonly [status: number | null, happened: string, advice: string];
 
-const ROWS: Rows = {
+/** All codes that a user can see. `status` is the exit status of a program that ends with the code. */
+const ROWS: Record<RequestErrorCode | StartErrorCode | FileErrorCode | 'INVARIANT', Row> = {
   BAD_COMMAND: [2, 'there is no such command', 'help lists them'],
   BAD_ARGUMENT: [2, 'an argument is missing or malformed', 'the message says what is allowed'],
   TOO_LARGE: [

@@ -11,7 +11,6 @@ import { entryJson, listJson } from './entryJson';
 import { fromBase64, readKey } from './addWords';
 import { wholeNumber } from './wholeNumber';
 
-/** Shows the last log of a key. */
 export const get: Command<string, LogEntry> = {
   name: 'get',
   usage: 'get KEY',
@@ -32,7 +31,6 @@ export const get: Command<string, LogEntry> = {
   render: renderEntry,
 };
 
-/** Shows the last logs of a key. */
 export const history: Command<HistoryWords, LogHistory> = {
   name: 'history',
   usage: 'history KEY [COUNT] [--before INDEX]',
@@ -45,7 +43,7 @@ export const history: Command<HistoryWords, LogHistory> = {
     node
       .getDb()
       .getEntry()
-      .history(key, { limit: count, ...(before === null ? {} : { before }) }),
+      .history(key, { limit: count, ...(before !== null && { before }) }),
   json: listJson,
   render: ({ logs }, style) => (logs.length === 0 ? 'no logs found for this key' : renderLogs(logs, style)),
   caveats: ({ floor }) => trimmedNote(floor),
@@ -61,16 +59,18 @@ export function trimmedNote(floor: number | undefined): string[] {
 
 /** `get` and `history` with the key in base64, for keys that a line cannot contain. */
 export const exactKeyCommands: readonly Command[] = [
-  { ...get, name: 'get_base64', usage: 'get_base64 KEY', parse: parseExactGet },
+  { ...get, name: 'get_base64', usage: 'get_base64 KEY', parse: (text) => decodedKey(parseGet(text)) },
   {
     ...history,
     name: 'history_base64',
     usage: 'history_base64 KEY [COUNT] [--before INDEX]',
-    parse: parseExactHistory,
+    parse: (text) => {
+      const words = parseHistory(text);
+      return { ...words, key: decodedKey(words.key) };
+    },
   },
 ];
 
-/** The arguments of `history`. */
 export interface HistoryWords {
   readonly key: string;
   readonly count: number;
@@ -91,28 +91,15 @@ function parseGet(text: string): string {
  * @throws RequestError BAD_ARGUMENT
  */
 function parseHistory(text: string): HistoryWords {
-  const { key, rest } = keyAndRest(text, HISTORY_USAGE);
+  const { key, rest } = keyAndRest(text, history.usage);
   const [, count, before] = /^(?:(\d+) *)?(?:--before[ =]+(\d+))?$/.exec(rest) ?? [];
   if (rest !== '' && count === undefined && before === undefined)
-    throw badArgument(`history takes a key and an optional count: ${HISTORY_USAGE}`);
+    throw badArgument(`history takes a key and an optional count: ${history.usage}`);
   return {
     key,
     count: count === undefined ? LIST_ENTRIES_DEFAULT : numberIn(count, PAGE_LOGS_MAX, 'the count'),
     before: before === undefined ? null : numberIn(before, Number.MAX_SAFE_INTEGER, '--before'),
   };
-}
-
-const HISTORY_USAGE = 'history KEY [COUNT] [--before INDEX]';
-
-/** Parses the text after `get_base64`. @throws RequestError BAD_ARGUMENT */
-function parseExactGet(text: string): string {
-  return decodedKey(parseGet(text));
-}
-
-/** Parses the text after `history_base64`. @throws RequestError BAD_ARGUMENT */
-function parseExactHistory(text: string): HistoryWords {
-  const words = parseHistory(text);
-  return { ...words, key: decodedKey(words.key) };
 }
 
 function keyAndRest(text: string, usage: string): { key: string; rest: string } {
@@ -131,7 +118,7 @@ function numberIn(digits: string, max: number, what: string): number {
 }
 
 /** @throws RequestError BAD_ARGUMENT */
-export function decodedKey(base64: string): string {
+function decodedKey(base64: string): string {
   const key = fromBase64(base64);
   if (key !== null) return key;
   throw badArgument('the key must be UTF-8 in base64');

@@ -11,7 +11,6 @@ export const BEGINS_WITH_MARK = new RegExp(`^[${MARKS}]`);
 /** White space that does not end a word. */
 const OTHER_SPACE = /[^\S ]/;
 
-/** The key and value of a line. */
 export interface StoredWords {
   readonly key: string;
   readonly value?: string | undefined;

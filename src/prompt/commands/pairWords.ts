@@ -165,7 +165,7 @@ function checkValue(value: string | undefined, isEmpty: boolean): void {
 }
 
 function parseIndex(word: string): number {
-  const index = word === '0' ? 0 : wholeNumber(word);
+  const index = wholeNumber(word, 0);
   if (index !== null) return index;
   throw badArgument('--if-index needs the index of the pair, which kv get shows, or 0 for none');
 }

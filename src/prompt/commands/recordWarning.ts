@@ -1,6 +1,6 @@
 /** Warns a person before a command changes the records of a consumer. */
 import { isRecordKey } from '../../shared/consumers/records';
-import { escapeControls } from '../../text/escapeControls';
+import { quoted } from '../../text/escapeControls';
 import type { Command } from './Command';
 
 export const RECORD_RISK =
@@ -10,5 +10,5 @@ export const RECORD_RISK =
 export function recordWarning(command: Command, given: unknown): string | null {
   const key = command.changedPairs?.(given).find(isRecordKey);
   if (key === undefined) return null;
-  return `${escapeControls(JSON.stringify(key))} is a record of a consumer. ${RECORD_RISK}`;
+  return `${quoted(key)} is a record of a consumer. ${RECORD_RISK}`;
 }

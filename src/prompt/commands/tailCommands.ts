@@ -13,7 +13,6 @@ import { oneByOne, parseCount, tailLogs } from './logLists';
 
 const KEY_USAGE = 'tail [N] --key KEY';
 
-/** The arguments of `tail`. */
 export interface TailWords {
   readonly count: number;
   /** The key whose logs are shown; null: all keys. */

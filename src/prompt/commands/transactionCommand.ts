@@ -1,4 +1,3 @@
-/** The command `transaction`. */
 import type { LogEntry } from '../../entry/Entry';
 import { renderLogs } from '../render/renderTables';
 import type { Command } from './Command';

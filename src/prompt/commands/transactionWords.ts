@@ -9,7 +9,8 @@ import { checked, parseJson } from '../../http/requests/requestBody';
 import { transactionOf, transactionOptions } from '../../http/requests/transactionBody';
 import { encodeConditions, encodeTransaction } from '../../mokka/pushes/transactions';
 import { badArgument } from '../../shared/requestErrors';
-import { fromBase64, NO_PUSH } from './addWords';
+import { NO_PUSH } from './addWords';
+import { decoded } from './pairWords';
 
 /**
  * The option before JSON whose keys and values are in base64. With the escapes of JSON instead, the largest
@@ -52,17 +53,10 @@ export function checkTransaction(transaction: Transaction): void {
   else encodeConditions(transaction.conditions);
 }
 
-/** Decodes each key and value. */
 function decodedTexts({ logs, conditions, identity }: Transaction): Transaction {
   return {
     logs: logs.map((log) => ({ ...log, key: decoded(log.key), value: decoded(log.value) })),
     conditions: conditions.map((condition) => ({ ...condition, key: decoded(condition.key) })),
     identity,
   };
-}
-
-function decoded(base64: string): string {
-  const text = fromBase64(base64);
-  if (text !== null) return text;
-  throw badArgument('with --base64, each key and value must be UTF-8 in base64');
 }

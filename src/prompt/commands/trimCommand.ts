@@ -1,4 +1,3 @@
-/** The command `trim`. */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import type { Pair, PassedConsumers, Trimmed } from '../../api';
 import { CONSUMERS_PREFIX, recordKeysOf } from '../../shared/consumers/records';

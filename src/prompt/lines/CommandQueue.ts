@@ -24,7 +24,6 @@ export type CommandAnswer =
     }
   | { readonly name: string; readonly command: Command | null; readonly error: RequestError };
 
-/** The callbacks of a {@link CommandQueue}. */
 export interface QueueEnvironment {
   /** Called with the answers, in the order of the lines. */
   readonly deliver: (answer: CommandAnswer) => void;
@@ -106,7 +105,7 @@ export class CommandQueue {
   ) {
     this.before = new LinesBefore(environment.isStrictlyOrdered);
     this.load = target.load ?? new CommandLoad();
-    this.budget = this.load.budget.open(() => environment.progress());
+    this.budget = this.load.budget.open(environment.progress);
   }
 
   /** Whether the queue accepts another line now. */
@@ -114,7 +113,6 @@ export class CommandQueue {
     return !this.exiting && !this.lacksBytes && this.lines.length < COMMANDS_IN_FLIGHT_MAX;
   }
 
-  /** Whether every line is answered. */
   get idle(): boolean {
     return this.lines.length === 0;
   }
@@ -202,7 +200,7 @@ export class CommandQueue {
       // No more reads for a program that does not read its answers.
       if (this.environment.mayDeliver?.() === false) return false;
       if (this.load.turns.over) {
-        this.load.turns.soon(() => this.environment.progress());
+        this.load.turns.soon(this.environment.progress);
         return false;
       }
     }

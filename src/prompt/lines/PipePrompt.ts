@@ -12,7 +12,6 @@ import { ONLY_CR } from '../commands/suggestions';
 import { CommandQueue, type CommandAnswer } from './CommandQueue';
 import type { Prompt, PromptEnd } from './Prompt';
 
-/** The streams and the error callback of a {@link PipePrompt}. */
 export interface PipeEnvironment {
   readonly input: Readable;
   readonly output: Writable;

@@ -4,9 +4,8 @@ import type { WriteStream } from 'node:tty';
 import type { NodeInfo, Pair, PeerInfo } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { durationText } from '../../text/duration';
-import { escapeControls } from '../../text/escapeControls';
+import { escapeControls, quoted } from '../../text/escapeControls';
 
-/** The properties of a terminal. */
 export interface Style {
   /** The width of the terminal in characters. */
   readonly columns: number;
@@ -29,7 +28,6 @@ const COLUMNS_MIN = 20;
 
 const LABEL_GAP = 2;
 
-/** The available styles of a text. */
 export type Color = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 
 /** Where to learn more after an error. Only its message knows the outcome, and whether to try again. */
@@ -44,112 +42,64 @@ export function paint(text: string, color: Color, style: Style): string {
   return style.color ? styleText(color, text, { validateStream: false }) : text;
 }
 
-/** Formats a log, with one field in each line. */
 export function renderEntry(entry: LogEntry, style: Style): string {
-  const { key, value } = entry.log;
-  return renderFields(
-    [
-      ['index', String(entry.index)],
-      ...(entry.kv === undefined ? [] : [['kv', entry.kv] as const]),
-      ['key', key],
-      ...(entry.kv === 'delete' || entry.erased ? [] : [['value', value.value] as const]),
-      ...(entry.erased ? [['erased', 'true'] as const] : []),
-      ...ttlField(entry),
-      ...(entry.expired === true ? [['expired', 'true'] as const] : []),
-      ...transactionField(entry),
-      ['term', String(entry.term)],
-      ['createdAt', localTime(entry.createdAt)],
-      ['nonce', String(value.nonce)],
-      ['hash', entry.hash],
-    ],
-    style,
-  );
+  const { index, kv, log, erased, expired, ttlMs, transaction, term, hash } = entry;
+  const fields = {
+    index,
+    kv,
+    key: log.key,
+    value: kv !== 'delete' && !erased && log.value.value,
+    erased,
+    ttl: ttlMs !== undefined && durationText(ttlMs),
+    expired,
+    transaction: transaction && `logs ${transaction.first} to ${transaction.last}`,
+    term,
+    createdAt: localTime(entry.createdAt),
+    nonce: log.value.nonce,
+    hash,
+  };
+  return renderFields(fields, style);
 }
 
-function ttlField({ ttlMs }: Pick<Pair, 'ttlMs'>): [string, string][] {
-  return ttlMs === undefined ? [] : [['ttl', durationText(ttlMs)]];
-}
-
-function transactionField({ transaction }: LogEntry): [string, string][] {
-  return transaction === undefined
-    ? []
-    : [['transaction', `logs ${transaction.first} to ${transaction.last}`]];
-}
-
-/** Formats a pair, with one field in each line. */
-export function renderPair(pair: Pair, style: Style): string {
-  const { index, key, value, createdAt } = pair;
-  return renderFields(
-    [
-      ['index', String(index)],
-      ['key', key],
-      ['value', value],
-      ...ttlField(pair),
-      ['createdAt', localTime(createdAt)],
-    ],
-    style,
-  );
+export function renderPair({ index, key, value, ttlMs, createdAt }: Pair, style: Style): string {
+  const ttl = ttlMs !== undefined && durationText(ttlMs);
+  return renderFields({ index, key, value, ttl, createdAt: localTime(createdAt) }, style);
 }
 
 /** Formats a node's info, with its peers below. */
 export function renderInfo(info: NodeInfo, style: Style): string {
-  const leader = info.leader === null ? 'none' : `node ${info.leader}`;
-  const fields = renderFields(
-    [
-      ['node', `${info.node} (${info.state})`],
-      ['version', info.version ?? 'unknown'],
-      ['leader', leader],
-      ['currentTerm', String(info.currentTerm)],
-      ['membership', info.membership],
-      ...identityField(info),
-      ...levelField(info),
-      ['index', String(info.index)],
-      ['committedIndex', String(info.committedIndex)],
-      ...floorField(info),
-      ...pairsField(info),
-      ...prefixesField(info),
-      ['term', String(info.term)],
-      ['createdAt', createdWords(info)],
-      ['hash', info.hash],
-    ],
-    style,
-  );
+  const { identity = null, level = 0, floor, pairs, pairBytes = 0 } = info;
+  // Only `info` over HTTP reports the prefixes of the request's token.
+  const prefixes = info.prefixes?.map(quoted).join(', ');
+  const fields = {
+    node: `${info.node} (${info.state})`,
+    version: info.version ?? 'unknown',
+    leader: info.leader === null ? 'none' : `node ${info.leader}`,
+    currentTerm: info.currentTerm,
+    membership: info.membership,
+    identity: identity ?? undefined,
+    level: level > 0 && levelWords(level),
+    index: info.index,
+    committedIndex: info.committedIndex,
+    floor: floor > 0 && `${floor} (trimmed: the log begins with ${floor + 1})`,
+    pairs: pairs !== undefined && `${pairs} (${pairBytes} bytes)`,
+    prefixes: prefixes !== undefined && `${prefixes} (this token is only for keys that begin so)`,
+    term: info.term,
+    createdAt: createdWords(info),
+    hash: info.hash,
+  };
   const peers = info.peers.map((peer) => renderPeer(peer, style));
-  const problem =
-    info.problem === null ? [] : [paint(wrap(escapeControls(info.problem), style.columns), 'yellow', style)];
-  return [fields, ...peers, ...problem].join('\n');
+  const problem = info.problem === null ? [] : [renderProblem(info.problem, style)];
+  return [renderFields(fields, style), ...peers, ...problem].join('\n');
 }
 
-function identityField({ identity = null }: NodeInfo): [string, string][] {
-  return identity === null ? [] : [['identity', identity]];
+export function renderProblem(text: string, style: Style): string {
+  return paint(wrap(escapeControls(text), style.columns), 'yellow', style);
 }
 
-/**
- * The cluster's level, if it is above 0. At 0 the cluster uses nothing that an earlier release does not know.
- */
-function levelField({ level = 0 }: NodeInfo): [string, string][] {
-  return level === 0 ? [] : [['level', levelWords(level)]];
-}
-
-/** A cluster's level, with its meaning. */
+/** A level above 0, with its meaning. At 0 the cluster uses nothing that an earlier release does not know. */
 export function levelWords(level: number): string {
   return `${level} (the cluster uses features that some earlier releases do not know)`;
-}
-
-/** The prefixes of the request's token, if it has any. Only `info` over HTTP reports them. */
-function prefixesField({ prefixes }: NodeInfo): [string, string][] {
-  if (prefixes === undefined) return [];
-  const all = prefixes.map((prefix) => escapeControls(JSON.stringify(prefix))).join(', ');
-  return [['prefixes', `${all} (this token is only for keys that begin so)`]];
-}
-
-/** The floor, if the log is trimmed. */
-function floorField({ floor }: NodeInfo): [string, string][] {
-  return floor === 0 ? [] : [['floor', `${floor} (trimmed: the log begins with ${floor + 1})`]];
-}
-
-function pairsField({ pairs, pairBytes = 0 }: NodeInfo): [string, string][] {
-  return pairs === undefined ? [] : [['pairs', `${pairs} (${pairBytes} bytes)`]];
 }
 
 function createdWords({ index, createdAt }: NodeInfo): string {
@@ -166,7 +116,6 @@ function renderPeer(peer: PeerInfo, style: Style): string {
   return paint(wrap(escapeControls(line), style.columns), peer.connected ? 'green' : 'red', style);
 }
 
-/** The help for an error code. */
 export interface ErrorHelp {
   readonly code: string;
   /** The exit status of a program with this error; null: no program ends with it. */
@@ -175,7 +124,6 @@ export interface ErrorHelp {
   readonly advice: string;
 }
 
-/** The help for a command. */
 export interface CommandHelp {
   readonly name: string;
   readonly usage: string;
@@ -190,7 +138,6 @@ export interface HelpResult {
   readonly errors?: readonly ErrorHelp[];
 }
 
-/** Formats the help for commands or codes. */
 export function renderHelp({ commands = [], errors = [] }: HelpResult, style: Style): string {
   if (errors.length > 0) return errors.map((error) => renderErrorHelp(error, style)).join('\n');
   const width = Math.max(...commands.map(({ usage }) => usage.length)) + LABEL_GAP;
@@ -257,13 +204,15 @@ function wrapLine(text: string, columns: number, indent: string): string {
   return lines.join('\n');
 }
 
-function renderFields(fields: readonly (readonly [string, string])[], style: Style): string {
+/** Formats a field in each line. Those that are false or undefined are left out. */
+function renderFields(all: Record<string, string | number | boolean | undefined>, style: Style): string {
+  const fields = Object.entries(all).filter(([, value]) => value !== undefined && value !== false);
   const labelWidth = Math.max(...fields.map(([label]) => label.length)) + LABEL_GAP;
   const available = Math.max(style.columns, COLUMNS_MIN) - labelWidth;
   const indent = ' '.repeat(labelWidth);
   return fields
     .map(([label, value]) => {
-      const { lines, isCut } = foldValue(value, available, label === 'hash' ? 1 : VALUE_LINES_MAX);
+      const { lines, isCut } = foldValue(String(value), available, label === 'hash' ? 1 : VALUE_LINES_MAX);
       if (isCut && (label === 'key' || label === 'value')) style.onShortened?.();
       return paint(label.padEnd(labelWidth), 'dim', style) + lines.join(`\n${indent}`);
     })

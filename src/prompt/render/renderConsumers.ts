@@ -8,7 +8,7 @@ import type {
 } from '../../shared/consumers/consumerStatus';
 import { commandFor } from '../../shared/consumers/consumerWords';
 import { escapeControls } from '../../text/escapeControls';
-import { columnsOf, localTime, paint, splitCharacters, wrap, type Style } from './render';
+import { columnsOf, localTime, splitCharacters, wrap, type Style, renderProblem } from './render';
 
 /** The events of one kind that a person gets at once. Three such tables are about two screens. */
 export const SHOWN_EVENTS_MAX = 20;
@@ -28,7 +28,7 @@ const FAILING_COLUMNS: Columns<FailingEvent> = {
 export function renderConsumers({ consumers, unlisted }: ConsumerList, style: Style): string[] {
   if (consumers.length + unlisted === 0) return ['no consumers'];
   const problems = consumers.flatMap(({ name, problems }) =>
-    problems.map((text) => paint(wrap(escapeControls(`${name} ${text}`), style.columns), 'yellow', style)),
+    problems.map((text) => renderProblem(`${name} ${text}`, style)),
   );
   const parts = [
     table(HEAD, consumers.flatMap(rowsOf)),

@@ -4,7 +4,16 @@ import { escapeControls } from '../../text/escapeControls';
 import type { MemberStatus, ClusterMember, ClusterMembers, Pair } from '../../api';
 import type { LogEntry } from '../../entry/Entry';
 import { READY_BEHIND_ENTRIES } from '../../limits/http';
-import { fitColumns, hostAndPort, levelWords, localTime, paint, wrap, type Style } from './render';
+import {
+  fitColumns,
+  hostAndPort,
+  levelWords,
+  localTime,
+  paint,
+  wrap,
+  type Style,
+  renderProblem,
+} from './render';
 import type { ErasingMember } from '../../shared/contract';
 
 /** The least terminal width, in columns, at which a log's time is shown. */
@@ -64,7 +73,6 @@ function renderRow({ index, createdAt, key, value }: Pair, width: number, style:
   return `${paint(start, 'dim', style)}  ${shown}`;
 }
 
-/** One line of a table of members. */
 interface MemberRow {
   /** The texts of the row's columns. The last is the member's address. */
   readonly cells: readonly string[];
@@ -88,7 +96,7 @@ export function renderStatus(members: readonly MemberStatus[], style: Style, lev
     ],
   }));
   const erasing = members.flatMap(({ node, erasing: state }) =>
-    state === undefined ? [] : paint(wrap(describeErasing({ node, state }), style.columns), 'yellow', style),
+    state === undefined ? [] : renderProblem(describeErasing({ node, state }), style),
   );
   const table = [renderRows(rows, style), ...erasing].join('\n');
   return level > 0 ? `${table}\n${wrap(`level ${levelWords(level)}`, style.columns)}` : table;

@@ -89,8 +89,8 @@ async function listenPrivately(
   const folderName = `${name}.new`;
   const folder = join(directory, folderName);
   try {
-    const stats = statsOf(path);
-    if (stats !== null && !localSockets.isSocket(stats)) throw inTheWay(path, stats);
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    if (stats !== undefined && !localSockets.isSocket(stats)) throw inTheWay(path, stats);
     clearLeftover(folder, name);
     mkdirSync(folder, { mode: DIRECTORY_MODE });
     try {
@@ -114,8 +114,8 @@ async function listenPrivately(
 
 /** Removes a socket, if there is one. Removes nothing else. */
 function removeSocket(path: string): void {
-  const stats = statsOf(path);
-  if (stats !== null && localSockets.isSocket(stats)) unlinkSync(path);
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (stats !== undefined && localSockets.isSocket(stats)) unlinkSync(path);
 }
 
 /**
@@ -123,8 +123,8 @@ function removeSocket(path: string): void {
  * and contain only that socket or nothing.
  */
 function clearLeftover(folder: string, name: string): void {
-  const stats = statsOf(folder);
-  if (stats === null) return;
+  const stats = lstatSync(folder, { throwIfNoEntry: false });
+  if (stats === undefined) return;
   if (!stats.isDirectory() || !isPrivate(stats)) throw inTheWay(folder, stats);
   removeSocket(join(folder, name));
   try {
@@ -132,10 +132,6 @@ function clearLeftover(folder: string, name: string): void {
   } catch (cause) {
     throw inTheWay(folder, stats, { cause });
   }
-}
-
-function statsOf(path: string): Stats | null {
-  return lstatSync(path, { throwIfNoEntry: false }) ?? null;
 }
 
 function inTheWay(path: string, stats: Stats, options?: ErrorOptions): StartError {

@@ -24,7 +24,6 @@ export const EDITED_LENGTH_MAX = 1000;
 /** Characters that would end readline's line, or move the terminal's cursor. It can measure a tab. */
 const NOT_EDITABLE = /[^\P{Control}\t]|[\u2028\u2029]/u;
 
-/** The settings and callbacks of a {@link LineEditor}. */
 interface EditorOptions {
   /** Earlier lines, newest first. */
   readonly history: string[];
@@ -118,7 +117,6 @@ export class LineEditor {
     else this.edit(line.slice(0, start) + marker + line.slice(cursor), start + marker.length);
   }
 
-  /** Empties the line. */
   clear(): void {
     if (this.isDumb) {
       this.erase();

@@ -7,12 +7,6 @@ export const PASTES_LENGTH_MAX = 8 * MiB;
 const MARKER = /\[pasted \d+ k?B #\d+\]/g;
 const MARKER_START = '[pasted ';
 
-/** Where a marker is in a line. */
-interface Span {
-  readonly start: number;
-  readonly end: number;
-}
-
 /**
  * The texts that are kept out of the line being typed. The line has a marker for each, such as
  * `[pasted 20 kB #1]`. readline measures and draws its whole line at most keys. For a long value, that would
@@ -63,7 +57,7 @@ export function hasMarker(text: string): boolean {
   return text.includes(MARKER_START);
 }
 
-export function markersIn(line: string): Span[] {
+export function markersIn(line: string): { start: number; end: number }[] {
   return Array.from(line.matchAll(MARKER), ({ 0: marker, index }) => ({
     start: index,
     end: index + marker.length,

@@ -28,7 +28,9 @@ export class PromptHistory {
   load(): string[] {
     let lines: string[] = [];
     this.attempt(() => {
-      const all = readLines(this.file);
+      if (!existsSync(this.file)) return;
+      chmodSync(this.file, MODE);
+      const all = readFileSync(this.file, 'utf8').match(/[^\n]+/g) ?? [];
       lines = all.slice(-HISTORY_LINES_MAX);
       if (all.length > HISTORY_LINES_MAX)
         replaceText(this.file, lines.map((line) => `${line}\n`).join(''), MODE);
@@ -39,9 +41,7 @@ export class PromptHistory {
   /** Adds a line, unless it is over HISTORY_LINE_LENGTH_MAX, or has a line end or another control. */
   add(line: string): void {
     if (line.length > HISTORY_LINE_LENGTH_MAX || /[^\P{Control}\t]/u.test(line)) return;
-    this.attempt(() => {
-      appendFileSync(this.file, `${line}\n`, { mode: MODE });
-    });
+    this.attempt(() => appendFileSync(this.file, `${line}\n`, { mode: MODE }));
   }
 
   private attempt(action: () => void): void {
@@ -53,12 +53,4 @@ export class PromptHistory {
       this.failed(toError(thrown));
     }
   }
-}
-
-function readLines(file: string): string[] {
-  if (!existsSync(file)) return [];
-  chmodSync(file, MODE);
-  return readFileSync(file, 'utf8')
-    .split('\n')
-    .filter((line) => line !== '');
 }

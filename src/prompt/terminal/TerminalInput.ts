@@ -27,14 +27,9 @@ export interface TextInput {
   readonly isPasted: boolean;
 }
 
-interface KeyInput {
-  /** The key's control character or escape sequence. */
-  readonly key: string;
-}
+/** A text, or a key's control character or escape sequence. */
+export type Input = TextInput | { readonly key: string };
 
-export type Input = TextInput | KeyInput;
-
-/** The callbacks of a {@link TerminalInput}. */
 interface Listeners {
   /** Called when there may be input to take, and at the end of the input. */
   readonly onInput: () => void;

@@ -8,12 +8,11 @@ import { badArgument, RequestError } from '../../shared/requestErrors';
 import { escapeControls } from '../../text/escapeControls';
 import type { LogEntry } from '../../entry/Entry';
 import { CommandQueue, type CommandAnswer } from '../lines/CommandQueue';
-import { sourceOf, type CommandTarget } from '../commands/CommandTarget';
+import { sourceOf, type CommandTarget, infoOf } from '../commands/CommandTarget';
 import { complete, RecentKeys } from './completion';
 import { followLogs } from '../commands/logLists';
-import { changeWarning } from './changedRecord';
-import { keyWarning } from './quotedKey';
-import { RefusedLine, type InputLine } from '../../text/LineReader';
+import { keyWarning, changeWarning } from './warningsBeforeRun';
+import { RefusedLine, type InputLine, tooLongLine } from '../../text/LineReader';
 import type { Prompt, PromptEnd } from '../lines/Prompt';
 import type { PromptHistory } from './PromptHistory';
 import { paint, renderError, SHORTENED, wrap, type Style } from '../render/render';
@@ -40,12 +39,10 @@ const LEADER_POLL_MS = 250;
  */
 const TAKE_BACK_MS = 50;
 
-/** The streams, settings and callbacks of a {@link TerminalPrompt}. */
 export interface TerminalEnvironment {
   readonly input: RawInput;
   readonly output: TerminalOutput;
   readonly history: PromptHistory;
-  /** Whether to use colours. */
   readonly color: boolean;
   /** Called for unexpected errors, which are answered as INTERNAL. */
   readonly unexpected: (error: Error) => void;
@@ -79,14 +76,11 @@ type State =
 export class TerminalPrompt implements Prompt {
   private readonly ending = Promise.withResolvers<PromptEnd>();
   readonly ended = this.ending.promise;
-  private readonly environment: TerminalEnvironment;
   private readonly terminal: StatusTerminal;
   private readonly mode: TerminalMode;
   private readonly input: TerminalInput;
   private readonly editor: LineEditor;
   private readonly turns: PromptTurns;
-  private isPumpScheduled = false;
-  private readonly target: CommandTarget;
   private readonly writes: WaitingWrites;
   private readonly queue: CommandQueue;
   private readonly keys = new RecentKeys();
@@ -102,11 +96,15 @@ export class TerminalPrompt implements Prompt {
   private leader: string | null = null;
   private state: State = { is: 'typing' };
 
-  constructor(target: CommandTarget, environment: TerminalEnvironment) {
-    this.environment = environment;
-    this.target = target;
+  constructor(
+    private readonly target: CommandTarget,
+    private readonly environment: TerminalEnvironment,
+  ) {
     this.turns = target.load?.turns ?? new PromptTurns();
-    this.writes = new WaitingWrites(target.info, (text) => this.notify(text));
+    this.writes = new WaitingWrites(
+      () => infoOf(target),
+      (text) => this.notify(text),
+    );
     const run: CommandTarget['run'] = (command, given) =>
       command.effect === 'write' ? this.writes.wait(target.run(command, given)) : target.run(command, given);
     this.queue = new CommandQueue(
@@ -115,7 +113,7 @@ export class TerminalPrompt implements Prompt {
         deliver: (answer) => this.show(answer),
         mayDeliver: () => this.claimTime(),
         isStrictlyOrdered: true,
-        progress: () => this.pump(),
+        progress: this.pump,
         unexpected: environment.unexpected,
       },
     );
@@ -132,7 +130,7 @@ export class TerminalPrompt implements Prompt {
       onClose: () => this.onClose(),
     });
     this.input = new TerminalInput(environment.input, {
-      onInput: () => this.pump(),
+      onInput: this.pump,
       onInterrupt: (hasDropped) => this.interrupt(hasDropped),
       onStall: () =>
         this.notify('waiting for the rest of the paste: Ctrl-C drops it, Enter takes it as it is'),
@@ -255,7 +253,7 @@ export class TerminalPrompt implements Prompt {
   }
 
   /** Shows answers, and takes input while the queue accepts its lines. */
-  private pump(): void {
+  private readonly pump = (): void => {
     this.queue.advance();
     this.offerLines();
     while (this.open && this.lines.length === 0 && this.hasInput && this.claimTime()) {
@@ -265,7 +263,7 @@ export class TerminalPrompt implements Prompt {
     if (this.open && this.input.hasEnded && !this.hasInput) this.editor.close();
     if (this.queue.exited && this.state.is !== 'stopped') this.takeNoMore();
     if (this.state.is === 'stopped' && this.queue.idle) this.ending.resolve('exit');
-  }
+  };
 
   private get hasInput(): boolean {
     return this.commands !== null || this.input.hasInput;
@@ -300,12 +298,7 @@ export class TerminalPrompt implements Prompt {
    */
   private claimTime(): boolean {
     if (!this.turns.over) return true;
-    if (this.isPumpScheduled) return false;
-    this.isPumpScheduled = true;
-    this.turns.soon(() => {
-      this.isPumpScheduled = false;
-      this.pump();
-    });
+    this.turns.soon(this.pump);
     return false;
   }
 
@@ -416,7 +409,8 @@ export class TerminalPrompt implements Prompt {
   }
 
   private async pollLeader(): Promise<void> {
-    const info = await this.currentInfo();
+    const { currentInfo = () => infoOf(this.target).catch(() => null) } = this.environment;
+    const info = await currentInfo();
     if (info === null) return;
     const text = info.leader === null ? 'no leader' : `node ${info.leader} leads, term ${info.currentTerm}`;
     if (text === this.leader || !this.open) return;
@@ -424,15 +418,6 @@ export class TerminalPrompt implements Prompt {
     this.leader = text;
     // Before the first election there is no leader to report.
     if (!(first && info.leader === null)) this.notify(text);
-  }
-
-  private async currentInfo(): Promise<NodeInfo | null> {
-    if (this.environment.currentInfo !== undefined) return this.environment.currentInfo();
-    try {
-      return await this.target.info();
-    } catch {
-      return null;
-    }
   }
 
   private get style(): Style {
@@ -460,12 +445,5 @@ function checkLine(line: string): InputLine {
         'the line is not UTF-8, or has U+FFFD: set the terminal to UTF-8, and give binary data as hex or base64',
       ),
     );
-  if (Buffer.byteLength(line) <= LINE_BYTES_MAX) return line;
-  return new RefusedLine(
-    line.slice(0, 64),
-    new RequestError(
-      'TOO_LARGE',
-      `the line is longer than ${LINE_BYTES_MAX} bytes; the whole line was ignored`,
-    ),
-  );
+  return Buffer.byteLength(line) <= LINE_BYTES_MAX ? line : tooLongLine(line.slice(0, 64), LINE_BYTES_MAX);
 }

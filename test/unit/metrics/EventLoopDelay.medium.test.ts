@@ -28,7 +28,7 @@ function passedMs(): number {
 
 function read(of = delay): Record<string, number> {
   return Object.fromEntries(
-    of.samples().map(({ suffix, labels, value }) => [suffix || (labels['quantile'] ?? ''), value]),
+    of.samples().map(({ suffix, labels, value }) => [suffix ?? labels?.['quantile'] ?? '', Number(value)]),
   );
 }
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { findCommand, helpOf, splitLine } from '../../../../src/prompt/commands/CommandTable';
 import { complete, RecentKeys } from '../../../../src/prompt/terminal/completion';
-import { keyWarning } from '../../../../src/prompt/terminal/quotedKey';
+import { keyWarning } from '../../../../src/prompt/terminal/warningsBeforeRun';
 import { runInProcess } from '../../../support/processes/runInProcess';
 import { toBase64 } from '../../../../src/prompt/commands/addWords';
 

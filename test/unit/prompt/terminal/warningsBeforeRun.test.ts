@@ -1,4 +1,4 @@
-import { keyWarning } from '../../../../src/prompt/terminal/quotedKey';
+import { keyWarning } from '../../../../src/prompt/terminal/warningsBeforeRun';
 
 test.each([
   ['add_log “my key” hello there', '“my', 'add_log "my key" hello there'],

@@ -1,6 +1,8 @@
 import { KEY_BYTES_MAX } from '../../shared/limits';
 import { BEGINS_WITH_MARK, MARKS } from '../commands/lineWarning';
 import { typedWrite } from './typedWrite';
+import { findCommand, splitLine } from '../commands/CommandTable';
+import { recordWarning } from '../commands/recordWarning';
 
 const BETWEEN_MARKS = new RegExp(`^[${MARKS}](.+?)[${MARKS}] (.+)$`, 's');
 
@@ -31,4 +33,17 @@ function quoted(key: string): string {
 
 function shown(value: string): string {
   return value.length <= VALUE_SHOWN_MAX ? value : `${value.slice(0, VALUE_SHOWN_MAX)}…`;
+}
+
+/** A warning for a line that changes a consumer's record; null for other lines. */
+export function changeWarning(line: string): string | null {
+  const { name = '', text = '' } = splitLine(line) ?? {};
+  try {
+    const command = findCommand(name);
+    const warning = command.changedPairs === undefined ? null : recordWarning(command, command.parse(text));
+    return warning && `Nothing is changed yet: ${warning} To run the line anyway, enter it again.`;
+  } catch {
+    // The queue will report what is wrong with the line.
+    return null;
+  }
 }
