@@ -135,7 +135,6 @@ export function lastIndexOf({ floor, entries }: Pick<BackupHead, 'floor' | 'entr
   return floor.index + entries;
 }
 
-/** The log number of a backup's last log. */
 export function lastLogOf({ floor, logs }: Pick<BackupHead, 'floor' | 'logs'>): number {
   return floor.logNumber + logs;
 }

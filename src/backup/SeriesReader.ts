@@ -30,19 +30,19 @@ export class SeriesReader {
   /** The last entry that was returned. */
   private last: LogPoint;
 
-  private constructor(
-    private readonly series: Series | null,
-    private readonly base: BackupReader,
-  ) {
-    this.head = base.head;
-    this.last = base.head.floor;
+  private readonly series: Series | null;
+  private readonly base: BackupReader;
+
+  /** Opens the first file. @throws FileError */
+  constructor(backup: Backup) {
+    this.series = backup instanceof Series ? backup : null;
+    this.base = backup instanceof Series ? backup.openBase() : BackupReader.open(backup);
+    this.head = this.base.head;
+    this.last = this.head.floor;
   }
 
-  /** Opens a backup for `work`, and then closes it. @throws FileError */
-  static async read<T>(backup: Backup, work: (reader: SeriesReader) => Promise<T>): Promise<T> {
-    const isSeries = backup instanceof Series;
-    using base = isSeries ? backup.openBase() : BackupReader.open(backup);
-    return await work(new SeriesReader(isSeries ? backup : null, base));
+  [Symbol.dispose](): void {
+    this.base.close();
   }
 
   /** Whether pairs may be missing, once all pages are read. */

@@ -29,12 +29,10 @@ export async function continuesRestore(
 /** Whether the hash of an entry begins with one of these. It reads a damaged series up to the fault. */
 async function hasEntry(series: Series, hashes: readonly string[], onProgress: OnProgress): Promise<boolean> {
   try {
-    return await SeriesReader.read(series, async (reader) => {
-      for await (const { entries } of reader.pages(onProgress))
-        if (entries.map(entryHashHex).some((hash) => hashes.some((each) => hash.startsWith(each))))
-          return true;
-      return false;
-    });
+    using reader = new SeriesReader(series);
+    for await (const { entries } of reader.pages(onProgress))
+      if (entries.map(entryHashHex).some((hash) => hashes.some((each) => hash.startsWith(each)))) return true;
+    return false;
   } catch (error) {
     if (error instanceof FileError) return false;
     throw error;

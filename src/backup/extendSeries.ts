@@ -28,11 +28,9 @@ export interface SeriesOptions {
   readonly onProgress?: OnProgress;
 }
 
-/** Why a new series begins. */
 export type SeriesReason = 'first' | 'full' | 'restored' | 'trimmed' | 'damaged' | 'diverged';
 
 export interface ExtendedSeries {
-  /** The folder of the series. */
   readonly series: string;
   /** The new file; null if nothing was new. */
   readonly made: string | null;

@@ -31,30 +31,29 @@ export interface FoundPoints {
  *
  * @throws FileError
  */
-export function findPoint(backup: Backup, until: Until, onProgress?: OnProgress): Promise<FoundPoints> {
-  return SeriesReader.read(backup, async (reader) => {
-    const points = new RestorePoints(reader.head);
-    let point: RestorePoint | null | undefined;
-    let latest: RestorePoint | null = null;
-    let checked: FoundPoints | undefined;
-    let lastTime = 0;
-    try {
-      for await (const { entries, endsFile } of reader.pages(onProgress)) {
-        for (const entry of entries) {
-          point = step(points, entry, until, point);
-          if (entry.index === points.copiesEnd) latest = null;
-          if ('time' in until) latest = lastWithin(points, until) ?? latest;
-          lastTime = entry.createdAt;
-        }
-        if (point !== undefined && endsFile) checked = { point, latest };
-        if (checked !== undefined && !('time' in until)) break;
+export async function findPoint(backup: Backup, until: Until, onProgress?: OnProgress): Promise<FoundPoints> {
+  using reader = new SeriesReader(backup);
+  const points = new RestorePoints(reader.head);
+  let point: RestorePoint | null | undefined;
+  let latest: RestorePoint | null = null;
+  let checked: FoundPoints | undefined;
+  let lastTime = 0;
+  try {
+    for await (const { entries, endsFile } of reader.pages(onProgress)) {
+      for (const entry of entries) {
+        point = step(points, entry, until, point);
+        if (entry.index === points.copiesEnd) latest = null;
+        if ('time' in until) latest = lastWithin(points, until) ?? latest;
+        lastTime = entry.createdAt;
       }
-    } catch (error) {
-      if (checked === undefined || !(error instanceof FileError)) throw error;
+      if (point !== undefined && endsFile) checked = { point, latest };
+      if (checked !== undefined && !('time' in until)) break;
     }
-    // After the time of its last entry, the cluster may have had logs that the backup lacks.
-    return checked ?? { point: 'time' in until && until.time <= lastTime ? latest : null, latest };
-  });
+  } catch (error) {
+    if (checked === undefined || !(error instanceof FileError)) throw error;
+  }
+  // After the time of its last entry, the cluster may have had logs that the backup lacks.
+  return checked ?? { point: 'time' in until && until.time <= lastTime ? latest : null, latest };
 }
 
 /** Takes the next entry, and the result so far. A result is undefined while it depends on later entries. */
@@ -84,16 +83,15 @@ function isAfter(point: RestorePoint, until: Until): boolean {
 }
 
 /** The points of a backup, up to its first gap. It skips the files between the two ends. @throws FileError */
-export function rangeOf(backup: Backup, onProgress?: OnProgress): Promise<PointRange> {
-  return SeriesReader.read(backup, async (reader) => {
-    const last = backup instanceof Series ? lastLogOfIncrements(backup) : undefined;
-    const points = new RestorePoints(reader.head);
-    for await (const { entries, endsFile } of reader.pages(onProgress)) {
-      for (const entry of entries) points.add(entry);
-      if (endsFile && (last === undefined || points.first !== null)) break;
-    }
-    return { first: points.first, last: last ?? points.last };
-  });
+export async function rangeOf(backup: Backup, onProgress?: OnProgress): Promise<PointRange> {
+  using reader = new SeriesReader(backup);
+  const last = backup instanceof Series ? lastLogOfIncrements(backup) : undefined;
+  const points = new RestorePoints(reader.head);
+  for await (const { entries, endsFile } of reader.pages(onProgress)) {
+    for (const entry of entries) points.add(entry);
+    if (endsFile && (last === undefined || points.first !== null)) break;
+  }
+  return { first: points.first, last: last ?? points.last };
 }
 
 function lastLogOfIncrements(series: Series): Entry | undefined {

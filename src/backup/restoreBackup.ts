@@ -57,7 +57,6 @@ export interface RestoreOptions {
   readonly onProgress?: OnProgress;
 }
 
-/** The log that a restore has made. */
 export interface RestoredBackup extends BackupHead, CheckedPairs {
   /** Its last entry. `isAtLog`: a restore until its last log ends there too. */
   readonly end: RestorePoint & { readonly isAtLog: boolean };
@@ -76,17 +75,16 @@ export interface RestoredBackup extends BackupHead, CheckedPairs {
  *
  * @throws FileError; StartError DATA_LOCKED (another restore or a node uses the directory), STORE_FAILED.
  */
-export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
+export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
   const directory = resolve(options.directory);
   const { file, owner } = options;
-  return SeriesReader.read(file, async (reader) => {
-    if (reader.head.clusterId === owner.clusterId && !options.sameCluster) throw sameCluster(pathOf(file));
-    try {
-      return await build(directory, options, reader);
-    } catch (error) {
-      throw error instanceof RequestError ? error : asStoreFailed(error, `cannot restore to ${directory}`);
-    }
-  });
+  using reader = new SeriesReader(file);
+  if (reader.head.clusterId === owner.clusterId && !options.sameCluster) throw sameCluster(pathOf(file));
+  try {
+    return await build(directory, options, reader);
+  } catch (error) {
+    throw error instanceof RequestError ? error : asStoreFailed(error, `cannot restore to ${directory}`);
+  }
 }
 
 async function build(

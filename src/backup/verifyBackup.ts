@@ -26,24 +26,23 @@ export interface VerifiedBackup extends BackupHead, CheckedPairs {
  *
  * @throws FileError BACKUP_DAMAGED, BACKUP_FOREIGN, FILE_FAILED
  */
-export function verifyBackup(backup: Backup, onProgress?: OnProgress): Promise<VerifiedBackup> {
-  return SeriesReader.read(backup, async (reader) => {
-    const { head } = reader;
-    const points = new RestorePoints(head);
-    let end: LogPoint = head.floor;
-    let lastTrim: UndoableTrim | null = null;
-    for await (const { entries } of reader.pages(onProgress)) {
-      for (const entry of entries) {
-        points.add(entry);
-        if (entry.kind === EntryKind.Trim && points.last !== null && points.last.index < entry.index) {
-          const trimsTo = entryTrim(entry).floor.logNumber;
-          if (trimsTo > (lastTrim?.trimsTo ?? head.floor.logNumber))
-            lastTrim = { trimsTo, createdAt: entry.createdAt, before: points.last };
-        }
+export async function verifyBackup(backup: Backup, onProgress?: OnProgress): Promise<VerifiedBackup> {
+  using reader = new SeriesReader(backup);
+  const { head } = reader;
+  const points = new RestorePoints(head);
+  let end: LogPoint = head.floor;
+  let lastTrim: UndoableTrim | null = null;
+  for await (const { entries } of reader.pages(onProgress)) {
+    for (const entry of entries) {
+      points.add(entry);
+      if (entry.kind === EntryKind.Trim && points.last !== null && points.last.index < entry.index) {
+        const trimsTo = entryTrim(entry).floor.logNumber;
+        if (trimsTo > (lastTrim?.trimsTo ?? head.floor.logNumber))
+          lastTrim = { trimsTo, createdAt: entry.createdAt, before: points.last };
       }
-      end = entries.at(-1) ?? end;
     }
-    const range = { first: points.first, last: points.last };
-    return { ...headOfRange(head, head.floor, end), ...reader.pairs, range, lastTrim };
-  });
+    end = entries.at(-1) ?? end;
+  }
+  const range = { first: points.first, last: points.last };
+  return { ...headOfRange(head, head.floor, end), ...reader.pairs, range, lastTrim };
 }

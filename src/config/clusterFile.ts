@@ -35,7 +35,6 @@ export interface ClusterSettings {
   readonly electionTimeout: number;
 }
 
-/** The content of a cluster.json. */
 export interface ClusterFile extends HttpOfFile {
   readonly changed: ChangedCluster | null;
   readonly settings: ClusterSettings;

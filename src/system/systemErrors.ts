@@ -65,7 +65,6 @@ function whyNot(setting: string, error: NodeJS.ErrnoException): string {
   return `${code ?? message}; check ${setting}`;
 }
 
-/** Whether an error means that there is no such file. */
 export function isMissing(error: unknown): boolean {
   return codeOf(error) === 'ENOENT';
 }

@@ -36,7 +36,6 @@ export class JoinedTexts {
     }
   }
 
-  /** Writes the texts now. */
   flush(): void {
     const text = this.joined;
     this.joined = '';

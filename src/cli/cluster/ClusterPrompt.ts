@@ -11,7 +11,6 @@ import type { Stderr } from '../../system/Stderr';
 import type { TerminalPrompt } from '../../prompt/terminal/TerminalPrompt';
 import { openTerminal } from '../../prompt/terminal/openTerminal';
 
-/** The nodes that the prompt controls. */
 interface StartedNodes extends Omit<ClusterControl, 'use'> {
   /** Whether a running node accepts commands. */
   isServing(node: number): boolean;

@@ -38,7 +38,6 @@ export interface ClusterState {
   readonly logs: number;
 }
 
-/** The latest information on one node. */
 interface LastStatus {
   readonly node: WatchedNode;
   /** The node's last answer; null while it does not answer. */

@@ -12,7 +12,6 @@ export interface ClusterControl {
   use(node: number): void;
   /** Kills a running node, as kill -9 does. */
   kill(node: number): Promise<void>;
-  /** Starts a stopped node. */
   start(node: number): void;
   isRunning(node: number): boolean;
 }
@@ -71,7 +70,6 @@ export function clusterTarget(
   };
 }
 
-/** The number of nodes that is a majority of `size`. */
 export function majorityOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }

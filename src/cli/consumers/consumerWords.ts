@@ -1,4 +1,3 @@
-/** Parses the arguments of `mokka-cluster consumers`. */
 import type { LogStart } from '../../client';
 import { wholeNumber } from '../../prompt/commands/wholeNumber';
 import { indexOrTime } from '../shell/indexOrTime';

@@ -1,4 +1,3 @@
-/** Finds the nodes of this machine that run. */
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { LINE_SOCKET_NAME } from '../../prompt/socket/socketNames';

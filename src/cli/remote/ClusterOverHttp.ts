@@ -76,7 +76,6 @@ export class ClusterOverHttp implements ClusterNode, MemberApi {
     this.ending.abort();
   }
 
-  /** Resolves with the result of a command. */
   run({ command, given }: ParsedCommand): Promise<unknown> {
     const logs = new PagedLogs(this.client, this.signal);
     return command.run({ node: this, logs, status: () => this.status() }, given);

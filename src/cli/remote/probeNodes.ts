@@ -35,7 +35,6 @@ export interface Probe {
   readonly cause: string;
 }
 
-/** Explains why the request to an address has failed. */
 type Explain = (url: string, thrown: unknown) => Trouble | Promise<Trouble>;
 
 /** OpenSSL's codes for a certificate that no trusted authority has signed. */

@@ -48,6 +48,8 @@ const ENDED_READ = 'interrupted before the node answered';
 const ENDED_ERASURE =
   'you ended the wait; the erasure may be committed, and the members then go on: run the command again to be sure';
 
+const IRREVERSIBLE: ReadonlySet<string | undefined> = new Set([trim.name, erase.name]);
+
 interface OneShotEnvironment extends Shell {
   /** Ends a `tail` that follows, and every wait. */
   readonly signal: AbortSignal;
@@ -75,7 +77,7 @@ export async function runOneShot(
   const environment = { ...shell, isForPerson, signal: shell.catchSignals() };
   if (plain !== null && shot.follow) return follow(cluster, plain, shot, environment);
   const deletedPrefix = name === 'kv delete' ? shot.prefix : undefined;
-  if (name === trim.name || name === erase.name || deletedPrefix !== undefined)
+  if (IRREVERSIBLE.has(name) || deletedPrefix !== undefined)
     await requireOneCluster(shot.choice, cluster, shell.env, environment.signal).finally(() => {
       if (environment.signal.aborted)
         throw new RequestError('NODE_UNREACHABLE', `${ENDED_READ}; nothing was changed`);

@@ -1,6 +1,5 @@
 import { escapeControls } from '../../text/escapeControls';
 
-/** The output of `--help` for a node. */
 export const NODE_USAGE = `npx mokka-cluster node, or in a clone npm run node:0, node:1, node:2
 
 Runs one node. At a terminal it shows a prompt: type help there to list the commands.

@@ -19,7 +19,6 @@ import { JSON_OPTION } from './Program';
 
 /** A command with its checked options. */
 export interface OneShot {
-  /** The options that choose the node. */
   readonly choice: NodeChoice;
   readonly json: boolean;
   readonly follow: boolean;

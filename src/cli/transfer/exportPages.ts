@@ -11,7 +11,6 @@ export type ExportClient = Pick<LogClient, 'get' | 'info'> & {
   entries(options: EntriesOptions): Promise<LogPage>;
 };
 
-/** The logs that the user wants. */
 export interface Selection {
   /** The first index or time; undefined: from the first log that is not trimmed. */
   readonly from: number | Date | undefined;

@@ -11,7 +11,6 @@ export interface Member {
   readonly publicKey: string;
 }
 
-/** The largest TCP port. */
 export const PORT_MAX = 65_535;
 
 const ADDRESS = /^tcp:\/\/(?<host>[^/]+):(?<port>[1-9]\d{0,4})$/;

@@ -1,4 +1,3 @@
-/** Stores a log once, however often it is sent. */
 import { append, lastSince, reason, Refusal } from './api.js';
 import { pause, PAUSE_MS_MIN } from './repeat.js';
 

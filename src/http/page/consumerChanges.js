@@ -1,6 +1,6 @@
 /** Changes a consumer. A change that drops or repeats events is asked about first. */
 import * as api from './api.js';
-import { digitsIn, field, onSubmit, part, say } from './elements.js';
+import { digitsIn, field, onSubmit, part, say, dialog } from './elements.js';
 import { counted, keyWords, shortKey } from './words.js';
 
 /** @typedef {import('../../shared/consumers/changes.js').ChangeAction} Action */
@@ -16,9 +16,9 @@ let last = null;
 /** @param {() => void} changed */
 export function listenForChanges(changed) {
   onChange = changed;
-  part('change-cancel').addEventListener('click', () => dialog().close());
+  part('change-cancel').addEventListener('click', () => dialog('change-dialog').close());
   onSubmit('change-form', () => {
-    dialog().close();
+    dialog('change-dialog').close();
     // The button that opened the dialog may be about to go with its row.
     part('event-title').focus({ preventScroll: true });
     confirmed();
@@ -27,7 +27,7 @@ export function listenForChanges(changed) {
 
 /** Drops the open question, and the outcome of the last change. */
 export function forgetChange() {
-  dialog().close();
+  dialog('change-dialog').close();
   last = null;
   say('change-result', '');
 }
@@ -43,7 +43,7 @@ export function change(action, body) {
   confirmed = () => void send(action, action === 'reset' ? { ...body, from: start() } : body);
   say('change-title', keyWords(body.name));
   say('change-question', question);
-  dialog().showModal();
+  dialog('change-dialog').showModal();
   (action === 'reset' ? from : part('change-cancel')).focus();
 }
 
@@ -91,8 +91,4 @@ function outcomeOf(action, { index, dead }, { revived = 0, from }) {
     pause: 'is paused. Running calls finish',
     resume: 'goes on',
   }[action];
-}
-
-function dialog() {
-  return /** @type {HTMLDialogElement} */ (part('change-dialog'));
 }

@@ -8,9 +8,9 @@ import { keyWords, shortKey, visible } from './words.js';
 /** @param {readonly Consumer[]} consumers @param {(name: string) => void} choose */
 export function showConsumers(consumers, choose) {
   const rows = consumers.flatMap((consumer) => {
-    const name = newElement('td', '', 'whole-line');
-    name.append(newButton(keyWords(consumer.name), 'key', () => choose(consumer.name)));
-    return [newRow(name, ...labelledCells(consumerCells(consumer))), problemRow(consumer)];
+    const name = newButton(keyWords(consumer.name), 'key', () => choose(consumer.name));
+    const cells = [newElement('td', [name], 'whole-line'), ...labelledCells(consumerCells(consumer))];
+    return [newElement('tr', cells), problemRow(consumer)];
   });
   showRows('consumer', rows);
 }
@@ -22,7 +22,7 @@ function problemRow(consumer) {
   cell.colSpan = 8;
   cell.append(...pauseWords(consumer).map((pause) => newElement('p', `${shortKey(name)} ${pause}`, 'hint')));
   cell.append(...problems.map((problem) => newElement('p', `${shortKey(name)} ${visible(problem)}`)));
-  return newRow(cell);
+  return newElement('tr', [cell]);
 }
 
 /**
@@ -39,7 +39,7 @@ export function showEvents(events, act) {
       button.ariaLabel = `${text} #${index}`;
       buttons.append(button);
     }
-    return newRow(
+    return newElement('tr', [
       ...labelledCells({
         index: newButton(`#${index}`, 'key', () => act('show', index)),
         key: shortKey(key ?? 'unknown'),
@@ -47,7 +47,7 @@ export function showEvents(events, act) {
       }),
       newElement('td', 'error' in event ? visible(event.error) : '', 'whole-line value'),
       buttons,
-    );
+    ]);
   });
   showRows('event', rows);
 }
@@ -59,18 +59,10 @@ export function showEvents(events, act) {
  */
 function labelledCells(contents) {
   return Object.entries(contents).map(([label, content]) => {
-    const cell = newElement('td', '');
-    cell.append(content);
+    const cell = newElement('td', [content]);
     cell.dataset['label'] = label;
     return cell;
   });
-}
-
-/** @param {...HTMLElement} cells */
-function newRow(...cells) {
-  const row = document.createElement('tr');
-  row.append(...cells);
-  return row;
 }
 
 /**

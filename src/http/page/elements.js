@@ -1,4 +1,4 @@
-/** Finds and makes elements. All text enters the page by textContent, so that a log cannot add markup. */
+/** Finds and makes elements. All text enters the page as text nodes, so that a log cannot add markup. */
 
 /** @param {string} id @returns {HTMLElement} */
 export function part(id) {
@@ -43,11 +43,11 @@ export function say(id, text, className = '') {
 /**
  * @template {keyof HTMLElementTagNameMap} Name
  * @param {Name} name
- * @param {string} text
+ * @param {string | (Node | string)[]} content
  */
-export function newElement(name, text, className = '') {
+export function newElement(name, content, className = '') {
   const element = document.createElement(name);
-  element.textContent = text;
+  element.append(...[content].flat());
   if (className !== '') element.className = className;
   return element;
 }
@@ -55,6 +55,11 @@ export function newElement(name, text, className = '') {
 /** @param {string} id */
 export function button(id) {
   return /** @type {HTMLButtonElement} */ (part(id));
+}
+
+/** @param {string} id */
+export function dialog(id) {
+  return /** @type {HTMLDialogElement} */ (part(id));
 }
 
 /** @param {string} text @param {string} className @param {() => void} onClick */

@@ -62,9 +62,7 @@ function keyButton({ log: { key } }, { ofKey }) {
 function logItem(entry, ofKey, whole) {
   const { index, log, transaction } = entry;
   const { value } = log.value;
-  const item = newElement('li', '', transactionClass(entry));
-  const shown = newElement('span', '', 'value');
-  shown.append(...marks(entry), entry.erased ? '' : shortValue(value));
+  const shown = newElement('span', [...marks(entry), entry.erased ? '' : shortValue(value)], 'value');
   if (transaction !== undefined)
     shown.append(
       newElement('small', `transaction #${transaction.first}–${transaction.last}`, 'mark together'),
@@ -74,13 +72,8 @@ function logItem(entry, ofKey, whole) {
     button.setAttribute('aria-label', `See log ${index} whole`);
     shown.append(' ', button);
   }
-  item.append(
-    newElement('span', `#${index}`),
-    newElement('span', dayAndTime(entry.createdAt), 'at'),
-    ...(ofKey === null ? [] : [ofKey]),
-    shown,
-  );
-  return item;
+  const place = [newElement('span', `#${index}`), newElement('span', dayAndTime(entry.createdAt), 'at')];
+  return newElement('li', [...place, ofKey ?? '', shown], transactionClass(entry));
 }
 
 /**
@@ -110,10 +103,7 @@ function marks({ kv, expired, erased, ttlMs }) {
  * @param {import('./words.js').Entry | null} entry null for none
  */
 export function showEntry(id, entry) {
-  if (entry === null) {
-    showFields(id, null);
-    return;
-  }
+  if (entry === null) return showFields(id, null);
   const { index, term, hash, createdAt, log, kv, expired, erased, ttlMs, transaction } = entry;
   showFields(id, {
     index: String(index),

@@ -3,12 +3,11 @@
  * as shown.
  */
 import * as api from './api.js';
-import { field, guardEnter, lockForm, onSubmit, part, say } from './elements.js';
+import { field, guardEnter, lockForm, onSubmit, part, say, dialog } from './elements.js';
 import { describeValue, enteredFields, fillFields, refillFields } from './pairFields.js';
 import { showPair } from './pairRows.js';
-import { conflictSentence, holderWarning } from './pairWords.js';
+import { conflictSentence, holderWarning, recordWarning } from './pairWords.js';
 import { Push } from './Push.js';
-import { recordWarning } from './records.js';
 import { CANCELLING, keyWords, number, shortKey } from './words.js';
 
 /** @typedef {import('./pairWords.js').Pair} Pair */
@@ -34,8 +33,8 @@ let onChange = () => undefined;
 export function listenToDialog(changed) {
   onChange = changed;
   part('pair-cancel').addEventListener('click', closePair);
-  dialog().addEventListener('close', () => {
-    if (!dialog().open) closePair();
+  dialog('pair-dialog').addEventListener('close', () => {
+    if (!dialog('pair-dialog').open) closePair();
   });
   part('pair-submit').addEventListener('click', (event) => {
     // The second click of a double click could come after a conflict, and overwrite the newer value before
@@ -70,7 +69,7 @@ export function openPair(action, pair, identity) {
 export function closePair() {
   const task = current;
   current = null;
-  dialog().close();
+  dialog('pair-dialog').close();
   fillFields('', null);
   showPair('pair-stored', null);
   task?.push?.cancel();
@@ -87,7 +86,7 @@ function open(given) {
   say('pair-result', '');
   say('pairs-result', '');
   draw(current);
-  dialog().showModal();
+  dialog('pair-dialog').showModal();
 }
 
 /** @param {Task} task */
@@ -177,8 +176,4 @@ async function fail(task, push, thrown) {
 function showStatus(task, text, className = '') {
   if (task === current) say('pair-result', text, className);
   else say('pairs-result', `${shortKey(task.key)}: ${text}`, className);
-}
-
-function dialog() {
-  return /** @type {HTMLDialogElement} */ (part('pair-dialog'));
 }

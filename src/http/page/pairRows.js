@@ -49,9 +49,9 @@ function newRow(key, actions) {
   const whole = buttonFor('', 'show');
   const index = newElement('td', '', 'index');
   const ttl = newElement('td', '', 'ttl');
-  const element = document.createElement('tr');
-  const buttons = cell('writes', buttonFor('Edit', 'edit'), ' ', buttonFor('Delete', 'delete'));
-  element.append(cell('name', keyButton), cell('content', value, ' ', whole), index, ttl, buttons);
+  const buttons = newElement('td', [buttonFor('Edit', 'edit'), ' ', buttonFor('Delete', 'delete')], 'writes');
+  const content = newElement('td', [value, ' ', whole], 'content');
+  const element = newElement('tr', [newElement('td', [keyButton], 'name'), content, index, ttl, buttons]);
   let drawn = '';
   /** @param {Pair} pair */
   const show = (pair) => {
@@ -69,19 +69,9 @@ function newRow(key, actions) {
   return { element, show };
 }
 
-/** @param {string} className @param {...(Node | string)} content */
-function cell(className, ...content) {
-  const element = newElement('td', '', className);
-  element.append(...content);
-  return element;
-}
-
 /** Shows a pair whole. @param {'key-pair' | 'pair-stored'} id @param {Pair | null} pair null for none */
 export function showPair(id, pair) {
-  if (pair === null) {
-    showFields(id, null);
-    return;
-  }
+  if (pair === null) return showFields(id, null);
   const { key, value, index, createdAt, ttlMs } = pair;
   showFields(id, {
     key: keyWords(key),

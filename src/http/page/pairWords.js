@@ -53,3 +53,12 @@ export function conflictSentence(read, now, isRestored) {
   if (now === null) return 'The pair was deleted meanwhile, or has expired.';
   return read === null ? 'This key has a pair already:' : 'The pair was changed meanwhile. It is now:';
 }
+
+/** The keys of consumers' records begin with one of these, as in src/shared/consumers/records.ts. */
+const RECORD_PREFIXES = ['_mokka/consumers/', '_mokka/events/'];
+
+/** The warning before a pair is changed; '' if it is no record. @param {string} key */
+export function recordWarning(key) {
+  if (!RECORD_PREFIXES.some((prefix) => key.startsWith(prefix))) return '';
+  return 'This is a record of a consumer. A change can make it repeat or lose events. To mend or remove it, use npx mokka-cluster consumers.';
+}

@@ -36,9 +36,7 @@ function valueParts(value) {
   const button = newButton('Copy value', 'quiet', () => {
     note.textContent = copy(value) ? 'Copied as stored.' : 'Not copied: the browser refuses it.';
   });
-  const tools = newElement('dd', '', 'copy');
-  tools.append(button, ' ', note);
-  return [shown, tools];
+  return [shown, newElement('dd', [button, ' ', note], 'copy')];
 }
 
 /**

@@ -14,7 +14,7 @@ const PAGE = typeof __dirname === 'string' ? join(__dirname, '..', 'page') : nul
 const SCRIPTS = [
   ...['page', 'api', 'Push', 'repeat', 'elements', 'words', 'members', 'rates', 'views', 'tokenPrefixes'],
   ...['addLog', 'keyHistory', 'lastLogs', 'logLookUp', 'logRows', 'prefixSearch', 'json', 'wholeFields'],
-  ...['consumerChanges', 'consumerList', 'consumerRows', 'consumerWords', 'records'],
+  ...['consumerChanges', 'consumerList', 'consumerRows', 'consumerWords'],
   ...['pairDialog', 'pairFields', 'pairList', 'pairRows', 'pairWords'],
 ];
 

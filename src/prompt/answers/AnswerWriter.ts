@@ -44,7 +44,6 @@ export class AnswerWriter {
     output.on('close', () => this.close());
   }
 
-  /** Whether an answer may be written now. */
   get isWritable(): boolean {
     return this.closed || (this.pieces === null && !this.output.writableNeedDrain);
   }

@@ -76,7 +76,6 @@ const SHELL_WORDS = ['npx', 'npm', 'mokka-cluster'];
 /** The longest word that is compared with the names of programs, in characters. */
 const NAME_LENGTH_MAX = 32;
 
-/** Whether `mokka-cluster` has a program of this name. */
 export function isProgram(word: string): boolean {
   return PROGRAM_NAMES.some((name) => name === word);
 }

@@ -96,7 +96,6 @@ export class CommandQueue {
    */
   private deliveredBytes = 0;
   private lacksBytes = false;
-  /** Whether `exit` was taken. */
   private exiting = false;
 
   constructor(

@@ -139,7 +139,6 @@ export class LineEditor {
     clearScreenDown(this.terminal);
   }
 
-  /** Writes lines above the prompt. */
   writeAbove(stream: Writable, text: string): void {
     this.erase();
     stream.write(`${text}\n`);

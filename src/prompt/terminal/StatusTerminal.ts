@@ -34,7 +34,6 @@ export class StatusTerminal extends Writable {
     terminal.on('resize', this.onResize);
   }
 
-  /** The terminal's width in characters. */
   get columns(): number {
     return terminalWidth(this.terminal);
   }

@@ -4,7 +4,6 @@ import { splitLine } from '../commands/CommandTable';
 import { parsePairLine } from '../commands/pairWords';
 import { toError } from '../../shared/errors';
 
-/** The parts of a line with an add or a put. */
 export interface TypedWrite {
   /** The words before the key. */
   readonly command: string;
