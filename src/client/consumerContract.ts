@@ -16,7 +16,7 @@ export interface ConsumedEvent<Value = string> extends LogEvent<Value> {
 export interface HandlerContext {
   /** Its writes are stored exactly once, when the handler returns. A conflict runs the handler again. */
   readonly tx: Transaction;
-  /** Aborts after `timeoutMs`, when the instance loses its lock, and at the deadline of a stop. */
+  /** Aborts after `timeoutMs`, at a lost lock, a skip or a reset, and at the deadline of a stop. */
   readonly signal: AbortSignal;
   /**
    * 1, and one more after each failure of this event, at whichever instance. A new instance tries the

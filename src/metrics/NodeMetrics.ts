@@ -164,7 +164,7 @@ const METRICS: readonly Metric<Snapshot>[] = [
     members.some(({ node, erasing }) => node === info.node && erasing !== undefined),
   ),
 
-  gauge('mokka_pairs', 'Pairs that this node knows.', ({ info }) => info.pairs ?? 0),
+  gauge('mokka_pairs', 'Known pairs, with the records of consumers.', ({ info }) => info.pairs ?? 0),
   gauge(
     'mokka_pair_bytes',
     'Bytes of the keys and values of the pairs that this node knows.',

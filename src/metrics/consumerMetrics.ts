@@ -47,7 +47,7 @@ export const CONSUMER_METRICS: readonly Metric<ConsumerSnapshot>[] = [
   consumerGauge('mokka_consumer_running', 'Whether an instance runs.', (one) => one.instance !== null),
   gauge(
     'mokka_consumer_worker_events',
-    'Events that a worker has, running or fetched ahead.',
+    'Events that a worker runs or has fetched ahead. A worker is its host:pid, or its instance over HTTP.',
     ({ consumerList }) => (consumerList?.consumers ?? []).flatMap(eventsOfWorkers),
   ),
   consumerGauge(

@@ -9,7 +9,7 @@ const PAUSE = Symbol.for('mokka-cluster:retry later');
 export interface RetryLaterOptions {
   /**
    * Starts no call for any key until then, as for a target with one rate limit. Running calls go on, and a
-   * conflict of their `tx` still repeats them.
+   * conflict of their `tx` still repeats them. Other busy instances learn of it within some tens of ms.
    */
   readonly allKeys?: boolean | undefined;
 }

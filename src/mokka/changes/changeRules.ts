@@ -109,8 +109,8 @@ type AddressedChange = Extract<MemberChange, { address: string }>;
 type Plan = NextMembers | ChangeRefusal | null;
 
 /**
- * Records a requested change in the members. {@link nextChange} then carries it out step by step. Returns
- * null if it is done or recorded already, so each request can be repeated.
+ * Records a requested change in the members. {@link nextChange} then carries it out step by step, also
+ * under a later leader. Returns null if it is done or recorded already, so each request can be repeated.
  */
 export function planChange(register: MemberRegister, change: MemberChange, view: MembersView): Plan {
   if (change.type === 'remove') return removal(register, change.node, view);

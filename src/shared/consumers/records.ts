@@ -1,5 +1,5 @@
 /**
- * The keys and values of a consumer. They are released data: docs/consumer-design.md has their format.
+ * The keys and values of a consumer. They are released data: docs/consumer-design.md lists them.
  * A record has the lowest version whose readers understand it.
  */
 import { parse, flag, listOf, objectOf, optional, recordOf, text, whole, type Shape } from '../shapes';

@@ -6,6 +6,7 @@ import { LoneNode } from '../mokka/LoneNode';
 import { RULES } from '../../support/metrics/alertRules';
 import { type Exposed, parseExposition } from '../../support/metrics/exposition';
 import { textOf } from '../../support/pages';
+import { readPages } from '../../../scripts/transcripts/pages';
 
 const PAGE = textOf('docs/metrics.md');
 
@@ -28,6 +29,12 @@ test('each metric of the table exists, with its type', () => {
   const listed = rows.map(([, name = '', type]) => [name, type]);
   expect(listed).not.toEqual([]);
   expect([...metrics].map(([name, { type }]) => [name, type])).toEqual(expect.arrayContaining(listed));
+});
+
+test('every metric that a page names exists', () => {
+  const named = [...readPages().values()].join('\n').match(/(?<=`)mokka_\w+/g) ?? [];
+  expect(named).not.toEqual([]);
+  expect(named.filter((name) => !metrics.has(name))).toEqual([]);
 });
 
 test('the limits quoted on the metrics page are those of the code', () => {
