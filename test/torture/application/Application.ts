@@ -4,6 +4,7 @@ import type { BackupOutcome } from './backupChecks';
 import { Backups } from './Backups';
 import type { Outcome } from './checks';
 import { without } from './compare';
+import { Desk } from './Desk';
 import { History } from './History';
 import { MEMBERS, Nodes } from './Nodes';
 import { Observer } from './Observer';
@@ -11,6 +12,7 @@ import {
   ACKNOWLEDGED_FILE,
   ANSWERS_FILE,
   BATCHES_FILE,
+  DESK_FILE,
   ITEMS,
   MAILS_FILE,
   REMIND_AFTER_MS,
@@ -19,8 +21,9 @@ import {
   type Batch,
   type Reminder,
 } from './programs/model';
+import { PYTHON_STARTED, writePythonDesk } from './pythonDesk';
 import { prepareReleases } from './releases';
-import { Service, type ProgramName } from './Service';
+import { launchOf, Service, type Launch, type ProgramName } from './Service';
 import { Supervisor } from './Supervisor';
 import { followEveryLog } from '../../support/withRecords';
 
@@ -29,7 +32,11 @@ export class Application {
   readonly observer = new Observer();
   readonly supervisor: Supervisor;
   readonly nodes: Nodes;
-  readonly services: Readonly<Record<ProgramName, Service>>;
+  readonly services: Readonly<Record<Exclude<ProgramName, 'desk'>, Service>>;
+  /** The services that run by now. */
+  readonly running: Service[];
+  readonly desk: Desk;
+  private readonly deskServices: readonly Service[];
   readonly log: LogClient;
   readonly history: History;
   readonly backups: Backups;
@@ -47,7 +54,8 @@ export class Application {
       MOKKA_TOKEN: token,
       PAST_ORDER_COUNT: String(this.history.orders),
     };
-    const service = (name: ProgramName): Service => new Service(name, this.supervisor, releases, env);
+    const service = (name: ProgramName): Service =>
+      new Service(name, this.supervisor, (version) => launchOf(name, releases[version]), env);
     this.services = {
       shop: service('shop'),
       mailer: service('mailer'),
@@ -57,6 +65,18 @@ export class Application {
       reminder: service('reminder'),
       audit: service('audit'),
     };
+    this.running = Object.values(this.services);
+    this.desk = new Desk(this, seed);
+    const command = ['python3', writePythonDesk(this.supervisor.folder)];
+    const python = (_: unknown, instance: number): Launch => ({
+      command,
+      started: PYTHON_STARTED,
+      env: { URL: endpoints[instance], TOKEN: token },
+    });
+    this.deskServices = [
+      new Service('desk', this.supervisor, () => launchOf('desk', releases.today), env),
+      new Service('python', this.supervisor, python, {}),
+    ];
   }
 
   /** Starts the nodes, and writes the history. */
@@ -83,6 +103,13 @@ export class Application {
     );
   }
 
+  /** Call it when all nodes run today's release. */
+  async openDesk(): Promise<void> {
+    await Promise.all(this.deskServices.map((service) => service.startAll()));
+    this.running.push(...this.deskServices);
+    await this.desk.open();
+  }
+
   /** Waits for a new order and a new claim, and until the programs have handled all orders up to it. */
   async working(): Promise<void> {
     const { supervisor, observer, history } = this;
@@ -103,11 +130,15 @@ export class Application {
   async finish(): Promise<Omit<Outcome, 'counts' | keyof BackupOutcome>> {
     const { supervisor, observer, nodes } = this;
     const { shop, clerk, ...others } = this.services;
+    await this.desk.close();
     await Promise.all([shop.stopAll(), clerk.stopAll(), this.backups.stop()]);
     await this.observed();
     await this.ordersHandled(observer.orders.length);
-    await supervisor.until('the audit reaches the last event', () => this.audited === observer.events.at(-1));
-    await Promise.all(Object.values(others).map((service) => service.stopAll()));
+    await supervisor.until(
+      'the audit reaches the last event',
+      () => this.audited >= (observer.events.at(-1) ?? 0),
+    );
+    await Promise.all([...Object.values(others), ...this.deskServices].map((service) => service.stopAll()));
     await this.observed();
     await supervisor.until(
       'all sessions and locks are gone',
@@ -123,6 +154,9 @@ export class Application {
       reminders: supervisor.recordsOf(REMINDERS_FILE),
       batches: supervisor.recordsOf(BATCHES_FILE),
       answers: supervisor.recordsOf(ANSWERS_FILE),
+      persons: this.desk.persons,
+      deskLines: supervisor.linesOf(DESK_FILE),
+      filesWithErased: this.desk.filesWithErased(),
     };
   }
 

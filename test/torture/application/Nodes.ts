@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeInfo } from '../../../src/api';
@@ -9,6 +10,7 @@ import { formatTokenFile, hashToken, randomToken, SCOPES } from '../../../src/ht
 import { LAST_VERSION } from '../../released/lastPackage';
 import type { Cluster } from '../../support/cluster/Cluster';
 import type { MemberState } from './compare';
+import { VISITS } from './programs/model';
 import type { Releases, Version } from './releases';
 import { MEASURED, type Supervisor } from './Supervisor';
 import { everyPair } from '../../support/withRecords';
@@ -24,7 +26,11 @@ export const RETAINED_LOGS = 3000;
 /** The application fills such a segment in a few seconds. */
 export const SMALL_SEGMENT_BYTES = 256 * 1024;
 
+/** The rule of retention erases visits well before a trim reaches them. */
+export const VISIT_AGE_MS = 4320;
+
 const RETAINING_FILE_NAME = 'cluster-retaining.json';
+const ERASING_FILE_NAME = 'cluster-erasing.json';
 const SMALL_LIMITS = ['-r', join(__dirname, 'preloads', 'smallLimits.ts')];
 
 /** Log records for which no fault of this run is a reason. */
@@ -47,8 +53,13 @@ export class Nodes {
     const tokens = [{ sha256: hashToken(this.token).toString('hex'), scopes: SCOPES }];
     writeFileSync(join(cluster.configDirectory, TOKENS_FILE_NAME), formatTokenFile(tokens), { mode: 0o600 });
     const file = JSON.parse(readFileSync(join(cluster.configDirectory, CLUSTER_FILE_NAME), 'utf8')) as object;
-    const settings = { retain: { logs: RETAINED_LOGS } };
-    writeFileSync(join(cluster.configDirectory, RETAINING_FILE_NAME), JSON.stringify({ ...file, settings }));
+    const write = (name: string, retain: object): void =>
+      writeFileSync(join(cluster.configDirectory, name), JSON.stringify({ ...file, settings: { retain } }));
+    write(RETAINING_FILE_NAME, { logs: RETAINED_LOGS });
+    write(ERASING_FILE_NAME, {
+      logs: RETAINED_LOGS,
+      prefixes: { [VISITS]: { days: VISIT_AGE_MS / 86_400_000 } },
+    });
   }
 
   get endpoints(): string[] {
@@ -85,6 +96,19 @@ export class Nodes {
 
   stop(index: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     return this.supervisor.stop(this.cluster.node(index).child, signal);
+  }
+
+  /** The nodes that start from now on erase old visits. Those of the last release could not. */
+  addRule(): void {
+    this.clusterFileName = ERASING_FILE_NAME;
+  }
+
+  /** The files of all members that have one of these texts. Files may vanish during the search. */
+  filesWith(texts: readonly string[]): string[] {
+    const folders = MEMBERS.map((index) => this.cluster.directoryOf(index));
+    const patterns = texts.flatMap((text) => ['-e', text]);
+    const { stdout } = spawnSync('grep', ['-rlFs', '-Dskip', '--exclude=reserve', ...patterns, ...folders]);
+    return stdout.toString().split('\n').slice(0, -1);
   }
 
   /** Restarts all nodes without `retain`. */

@@ -2,7 +2,18 @@ import type { LogEntry } from '../../../src/client';
 import type { ObservedLog, ObservedOrder } from './checks';
 import type { MemberState } from './compare';
 import type { StoredClaim } from './conditionChecks';
-import { CLAIMS, INVOICES, ORDERS, SESSIONS, type Claim, type Order } from './programs/model';
+import type { Reply } from './deskChecks';
+import {
+  CLAIMS,
+  INVOICES,
+  ORDERS,
+  REPLIES,
+  SESSIONS,
+  TICKETS,
+  VISITS,
+  type Claim,
+  type Order,
+} from './programs/model';
 import { PAST_ORDERS, PAST_VALUE } from './programs/pastOrders';
 
 /** No handler gets a key with this prefix. */
@@ -22,6 +33,8 @@ export class Observer implements ObservedLog {
   readonly claims: StoredClaim[] = [];
   readonly indexesOfKeys = new Map<string, number[]>();
   readonly events: number[] = [];
+  readonly erasable = new Set<number>();
+  readonly replies: Reply[] = [];
   readonly pairs = new Map<string, string>();
   /** The keys of the pairs that have a TTL. */
   readonly expiring = new Set<string>();
@@ -67,8 +80,11 @@ export class Observer implements ObservedLog {
   }
 
   private addEvent({ index, createdAt, log: { key, value } }: LogEntry): void {
-    this.events.push(index);
-    if (key.startsWith(INVOICES)) this.invoices.push(key.slice(INVOICES.length));
+    if (key.startsWith(TICKETS) || key.startsWith(VISITS)) this.erasable.add(index);
+    else this.events.push(index);
+    if (key.startsWith(REPLIES))
+      this.replies.push({ person: key.slice(REPLIES.length), number: Number(value.value) });
+    else if (key.startsWith(INVOICES)) this.invoices.push(key.slice(INVOICES.length));
     else if (key.startsWith(ORDERS)) {
       const { id, item, quantity } = JSON.parse(value.value) as Order;
       this.orders.push({ id, item, quantity, createdAt });

@@ -105,6 +105,7 @@ export class Schedule {
         await this.roll(index, step === MEMBERS.length - 1 ? [...instances, ...last] : instances, to);
       }
     }
+    await this.openDesk();
     await this.roundsUntil(OUTAGE_AT);
     await this.endHistory();
     await this.outlastRetention();
@@ -140,7 +141,7 @@ export class Schedule {
     nodeFault = this.nodeFaults.next().value,
     programFaults = ROUND_OF_PROGRAMS,
   ): Promise<void> {
-    const services = eachInTurn(Object.values(this.application.services), this.random);
+    const services = eachInTurn(this.application.running, this.random);
     await Promise.all([
       this.disturbNode(nodeFault),
       ...programFaults.map((kind) => this.disturbProgram(kind, services.next().value)),
@@ -196,6 +197,23 @@ export class Schedule {
     this.count(`roll a program to ${version}`);
   }
 
+  /** Begins what needs today's release on all nodes. A round of faults follows in any case. */
+  private async openDesk(): Promise<void> {
+    const { application } = this;
+    this.options.say('add a rule of retention, and open the desk');
+    application.nodes.addRule();
+    await this.deployNodes();
+    await application.openDesk();
+    await this.round();
+  }
+
+  private async deployNodes(): Promise<void> {
+    for (const index of MEMBERS) {
+      await NODE_FAULTS.deploy(this.application, index);
+      await this.recover();
+    }
+  }
+
   /**
    * Lets retention take the rest of the history. Then segments become small, so that it trims every few
    * seconds.
@@ -208,10 +226,7 @@ export class Schedule {
     await history.release();
     if (nodes.segmentBytes !== SMALL_SEGMENT_BYTES) {
       nodes.segmentBytes = SMALL_SEGMENT_BYTES;
-      for (const index of MEMBERS) {
-        await NODE_FAULTS.deploy(application, index);
-        await this.recover();
-      }
+      await this.deployNodes();
     }
     await supervisor.untilLogIsRead(
       'the history is trimmed',

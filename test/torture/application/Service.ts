@@ -3,17 +3,32 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { LAST_VERSION } from '../../released/lastPackage';
 import { StartedProgram } from '../../support/processes/StartedProgram';
-import type { Releases, Version } from './releases';
+import type { Release, Version } from './releases';
 import { MEASURED, type Supervisor } from './Supervisor';
 
 /** A program in the folder `programs`. */
-export type ProgramName = 'shop' | 'mailer' | 'sales' | 'billing' | 'clerk' | 'reminder' | 'audit';
+export type ProgramName = 'shop' | 'mailer' | 'sales' | 'billing' | 'clerk' | 'reminder' | 'audit' | 'desk';
 
 /**
- * Both shops and both clerks work. Of the other programs, one instance works, and the second waits to take
+ * Both shops, clerks and desks work. Of the other programs, one instance works, and the second waits to take
  * over.
  */
 export const INSTANCES = [0, 1];
+
+/** How to start an instance, and the line that it prints once it handles SIGTERM. */
+export interface Launch {
+  readonly command: readonly string[];
+  readonly started: string;
+  readonly env?: NodeJS.ProcessEnv;
+}
+
+/** Starts a program in the folder `programs` with the client of a release. */
+export function launchOf(name: ProgramName, { folder, programs }: Release): Launch {
+  return {
+    command: [process.execPath, ...MEASURED, join(programs, `${name}.ts`)],
+    started: `started with ${realpathSync(join(folder, 'dist', 'client', 'index.js'))}`,
+  };
+}
 
 /** The instances of one program. */
 export class Service {
@@ -21,9 +36,9 @@ export class Service {
   private readonly versions: Version[] = [];
 
   constructor(
-    readonly name: ProgramName,
+    readonly name: string,
     private readonly supervisor: Supervisor,
-    private readonly releases: Releases,
+    private readonly launch: (version: Version, instance: number) => Launch,
     private readonly env: NodeJS.ProcessEnv,
   ) {}
 
@@ -42,15 +57,16 @@ export class Service {
   async start(instance: number): Promise<void> {
     const { supervisor } = this;
     const name = `${this.name}-${instance}`;
-    const { folder, programs } = this.releases[this.versions[instance] ?? LAST_VERSION];
-    const command = [process.execPath, ...MEASURED, join(programs, `${this.name}.ts`)];
+    const { command, started, env: own } = this.launch(this.versions[instance] ?? LAST_VERSION, instance);
     const program = supervisor.start(
       name,
       (env) =>
-        new StartedProgram(command, { cwd: supervisor.folder, env: { ...process.env, ...this.env, ...env } }),
+        new StartedProgram(command, {
+          cwd: supervisor.folder,
+          env: { ...process.env, ...this.env, ...own, ...env },
+        }),
     );
     this.instances[instance] = program.child;
-    const started = `started with ${realpathSync(join(folder, 'dist', 'client', 'index.js'))}`;
     await supervisor.until(
       `${name} has ${started}`,
       () => program.lines.includes(started),

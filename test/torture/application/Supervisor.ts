@@ -123,13 +123,18 @@ export class Supervisor {
   }
 
   requestSamples(): void {
-    for (const child of this.names.keys()) child.kill('SIGUSR2');
+    for (const [child] of this.measured) child.kill('SIGUSR2');
   }
 
   /** The samples of the running processes. */
   samples(): Samples {
     const read = (name: string): Usage[] => this.recordsOf(`${name}.usage`);
-    return new Map([...this.names.values()].sort().map((name) => [name, read(name)]));
+    return new Map(
+      this.measured
+        .map(([, name]) => name)
+        .sort()
+        .map((name) => [name, read(name)]),
+    );
   }
 
   /** The whole lines of a file in the run's folder. */
@@ -148,6 +153,10 @@ export class Supervisor {
     const left = (): ChildProcess[] => [...this.names.keys(), ...this.commands];
     for (const child of left()) child.kill('SIGKILL');
     await until(SERVES_WITHIN_MS, 'all processes end', () => left().length === 0 || undefined);
+  }
+
+  private get measured(): [ChildProcess, string][] {
+    return [...this.names].filter(([{ spawnfile }]) => spawnfile === process.execPath);
   }
 
   private async within(ms: number, what: string, holds: Holds, seen?: () => string): Promise<void> {

@@ -3,22 +3,30 @@ import { countLeading } from '../../../src/storage/countLeading';
 import type { Offenders } from './compare';
 import type { Batch } from './programs/model';
 
-/** @param events the indexes of all events, the lowest first */
-export function batchOffenders(events: readonly number[], batches: readonly Batch[]): Offenders {
+interface Events {
+  /** The indexes of the events that no batch may leave out, the lowest first. */
+  readonly events: readonly number[];
+  readonly erasable: ReadonlySet<number>;
+}
+
+export function batchOffenders({ events, erasable }: Events, batches: readonly Batch[]): Offenders {
   const broken: string[] = [];
   const skipping: string[] = [];
   const overstating: string[] = [];
   let seen = 0;
+  let highest = 0;
   for (const { ranges, finishedBefore } of batches) {
-    const indexes = ranges.flatMap(([first, last]) =>
+    const all = ranges.flatMap(([first, last]) =>
       Array.from({ length: last - first + 1 }, (_, at) => first + at),
     );
-    const [first = 0] = indexes;
+    const indexes = all.filter((index) => !erasable.has(index));
+    const [first = 0] = all;
     const name = `the batch from log ${first}`;
     const start = countLeading(events, (index) => index < first);
     if (indexes.some((index, at) => index !== events[start + at])) broken.push(name);
     if (start > seen) skipping.push(name);
-    if ((finishedBefore ?? 0) > (events[seen - 1] ?? 0) + 1) overstating.push(name);
+    if ((finishedBefore ?? 0) > highest + 1) overstating.push(name);
+    highest = Math.max(highest, all.at(-1) ?? 0);
     seen = Math.max(seen, start + indexes.length);
   }
   return {

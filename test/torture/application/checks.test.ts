@@ -9,6 +9,7 @@ import {
   type Answer,
   type Batch,
   type Decision,
+  type Ticket,
 } from './programs/model';
 import { PAST_ORDERS } from './programs/pastOrders';
 import { tally } from './tally';
@@ -28,6 +29,8 @@ const LOG: ObservedLog = {
   ]),
   lastHash: 'f00d',
   events: [1, 2, 4, 5, 6, 8],
+  erasable: new Set([7]),
+  replies: [2, 3, 1].map((number) => ({ person: 'ann', number })),
   claims: [WINNER],
   indexesOfKeys: new Map([['old', [2, 4, 6, 8]]]),
 };
@@ -53,6 +56,7 @@ const EARLIER: RestoredSeries = {
 };
 const LAST: RestoredSeries = { ...EARLIER, name: '2', lastIndex: 8, kept: KEPT };
 
+const ticket = (number: number, kind: Ticket['kind'] = 'plain') => ({ number, kind, secret: '' });
 const reminder = (id: string, createdAt: number) => ({ id, at: createdAt + REMIND_AFTER_MS });
 const batch = (...ranges: Batch['ranges']): Batch => ({ ranges, finishedBefore: null });
 
@@ -64,6 +68,12 @@ const GOOD: Outcome = {
   log: LOG,
   members: [LOG, LOG],
   acknowledged: ['a'],
+  persons: [
+    { id: 'ann', isErased: false, tickets: [ticket(1, 'dies'), ticket(2), ticket(3)] },
+    { id: 'bob', isErased: true, tickets: [ticket(4)] },
+  ],
+  deskLines: ['1 dies', '2 waits', '3 python'],
+  filesWithErased: [],
   mails: ['a', 'b', 'a'],
   reminders: [reminder('a', 100), reminder('b', 200), reminder('a', 900)],
   batches: [batch([1, 2], [4, 4]), { ...batch([4, 6]), finishedBefore: 5 }, batch([2, 2]), batch([8, 8])],
@@ -104,6 +114,16 @@ test.each<[string, Partial<Outcome>]>([
   ['a trim just past the end of a series', { backups: [FIRST, { ...SECOND, logs: 4 }] }],
 ])('an outcome with %s passes', (_, change) => {
   expect(findViolations({ ...GOOD, ...change })).toEqual([]);
+});
+
+test.each([
+  ['tickets without a reply (1): 1', [2, 3]],
+  ['tickets with a second reply (1): 4', [1, 2, 3, 4, 4]],
+  ['replies without a ticket (1): 5', [1, 2, 3, 5]],
+  ['persons whose replies are out of order (1): ann', [1, 3, 2]],
+])('an outcome fails with %s', (fault, numbers) => {
+  const replies = numbers.map((number) => ({ person: 'ann', number }));
+  expect(findViolations({ ...GOOD, ...withLog({ replies }) })).toEqual([fault]);
 });
 
 test('a second winner fails, and so does its false condition', () => {

@@ -3,6 +3,7 @@ import { backupOffenders, type BackupOutcome } from './backupChecks';
 import { batchOffenders } from './batchChecks';
 import { differences, repeated, without, type MemberState, type Offenders } from './compare';
 import { conditionOffenders, type ClaimedLog } from './conditionChecks';
+import { deskOffenders, type Person, type Reply } from './deskChecks';
 import {
   FIRST_STOCK,
   ITEMS,
@@ -23,8 +24,11 @@ export interface ObservedOrder extends Omit<Order, 'note'> {
 
 /** The content of the whole log, trimmed or not. `pairs` is the result of its puts and deletes. */
 export interface ObservedLog extends MemberState, ClaimedLog {
-  /** The indexes of all logs that a consumer without a prefix gets. */
+  /** The indexes of all logs that a consumer without a prefix must get. */
   readonly events: readonly number[];
+  /** Those of the other events, which it skips if they are erased. */
+  readonly erasable: ReadonlySet<number>;
+  readonly replies: readonly Reply[];
   readonly orders: readonly ObservedOrder[];
   /** The id of the order of each invoice. */
   readonly invoices: readonly string[];
@@ -40,6 +44,10 @@ export interface Outcome extends BackupOutcome {
   readonly reminders: readonly Reminder[];
   readonly batches: readonly Batch[];
   readonly answers: readonly Answer[];
+  readonly persons: readonly Person[];
+  /** See DESK_FILE. */
+  readonly deskLines: readonly string[];
+  readonly filesWithErased: readonly string[];
   /** How often each thing happened that a run must include. */
   readonly counts: ReadonlyMap<string, number>;
 }
@@ -72,7 +80,9 @@ export function findViolations(outcome: Outcome): string[] {
       differences(member, log).map((what) => `node ${index} in ${what}`),
     ),
     ...reminderOffenders(log.orders, outcome.reminders),
-    ...batchOffenders(log.events, outcome.batches),
+    ...batchOffenders(log, outcome.batches),
+    ...deskOffenders(outcome.persons, log.replies),
+    'files with erased values': outcome.filesWithErased,
     ...conditionOffenders(log, outcome.answers),
     ...backupOffenders(outcome),
     'things that never happened': [...counts.keys()].filter((name) => counts.get(name) === 0),

@@ -5,6 +5,7 @@ import { PAST_ORDERS } from './programs/pastOrders';
 export function tally(outcome: Omit<Outcome, 'counts'>, historyEnd: number): [string, number][] {
   const { log, answers, backups } = outcome;
   const answered = (kind: string): number => answers.filter(({ decision }) => decision.kind === kind).length;
+  const deskDid = (what: string): number => outcome.deskLines.filter((line) => line.endsWith(what)).length;
   const old = log.claims.filter(({ key, ifKeyLast, isFloor }) => {
     return key.startsWith(PAST_ORDERS) && !isFloor && ifKeyLast <= historyEnd;
   });
@@ -20,6 +21,10 @@ export function tally(outcome: Omit<Outcome, 'counts'>, historyEnd: number): [st
     ['backups at a node of the last release', backups.filter(({ version }) => version !== 'today').length],
     ['backups at a node of today', backups.filter(({ version }) => version === 'today').length],
     ['series that a trim has passed', backups.filter(({ newSeries }) => newSeries === 'trimmed').length],
+    ['replies', log.replies.length],
+    ['replies that Python has made', deskDid('python')],
+    ['tickets that waited', deskDid('waits')],
+    ['tickets that died', deskDid('dies')],
     ['restored series', outcome.restored.length],
   ];
   if (historyEnd > 0) counts.push(['conditions that held for a log of the history', old.length]);

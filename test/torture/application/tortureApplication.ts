@@ -41,7 +41,8 @@ export async function tortureApplication(options: ApplicationOptions): Promise<T
     const finished = await application.finish();
     options.say('take a last backup, verify all series, and restore each');
     const outcome = { ...finished, ...(await restoreAll(application)) };
-    for (const [name, count] of tally(outcome, history.lastIndex)) counts.set(name, count);
+    for (const [name, count] of [...tally(outcome, history.lastIndex), ...application.desk.counts])
+      counts.set(name, count);
     counts.set('killed backups', 0);
     for (const reason of backups.unfinished) {
       const name = reason === 'killed' ? 'killed backups' : `backups that failed with ${reason}`;

@@ -50,6 +50,20 @@ export interface Batch {
   readonly finishedBefore: number | null;
 }
 
+export interface Ticket {
+  /** A person's tickets have rising numbers. */
+  readonly number: number;
+  /** One that `waits` is put off until it is TICKET_WAIT_MS old. One that `dies` does so at its first run. */
+  readonly kind: 'plain' | 'waits' | 'dies';
+  /** The text that no file may have after the person's erasure. */
+  readonly secret: string;
+}
+
+export const TICKET_WAIT_MS = 700;
+
+/** Each line has the number of a ticket, and what a worker did with it: `waits`, `dies` or `python`. */
+export const DESK_FILE = 'desk.txt';
+
 export const ITEMS = ['tea', 'coffee', 'cocoa', 'milk', 'sugar'];
 /** More of each item than any run sells. */
 export const FIRST_STOCK = 1_000_000_000;
@@ -60,6 +74,11 @@ export const INVOICES = 'invoice/';
 
 /** Conditional appends, besides those to past orders. */
 export const CLAIMS = 'claim/';
+
+/** Events, by person. Tickets and visits get erased, and replies stay. */
+export const TICKETS = 'ticket/';
+export const VISITS = 'visit/';
+export const REPLIES = 'reply/';
 
 /** Pairs, by the id of their order. */
 export const UNBILLED = 'unbilled/';
