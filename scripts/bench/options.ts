@@ -244,13 +244,14 @@ Other measures:
   --consumers       consume in a process of its own, with --consumers-events N (default 200000), 20 for each key.
                     The sides of a row alternate in --rounds N. --consumers-rows A,B selects some of these:
                       backlog     N events and an empty handler, until the progress is saved. Beside it JetStream's
-                                  consume with three replicas, until its acknowledgements are confirmed
+                                  consume with three replicas, until its acknowledgements are confirmed,
+                                  and N/10 jobs of BullMQ and graphile-worker, each on one server that syncs
                       batches     the same with consumeBatches
                       read-model  N events through the recipe of a read model in PostgreSQL. Beside it a loop over pages
                                   of 1,000, with a statement for each page, and with one for each log
                       rate-limit  300 mails, or 3% of N if that is less, to a target that takes 14 a second and answers
                                   429 to the others: the time beside the least possible, and the highest attempt
-                      latency     p50 from an append to its handler, beside follow and JetStream
+                      latency     p50 from an append to its handler, beside follow and those peers
                       failing     N/10 events, and 64 handlers of 20 ms at once, while ten keys always fail
                       tx          N/10 events with a get and a put, beside plain transactions. By default with --inflight 16,64
                       pauses      ms without a handler at a deploy, and after kill -9

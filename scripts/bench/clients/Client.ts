@@ -17,6 +17,7 @@ export const HOST = '127.0.0.1';
 const targetSchema = z.union([
   z.object({ client: z.literal('mokka'), ports: z.array(z.number()), token: z.string() }),
   z.object({ client: z.enum(['etcd', 'nats', 'postgres']), port: z.number(), peersDirectory: z.string() }),
+  z.object({ client: z.enum(['bullmq', 'graphile']), port: z.number(), peersDirectory: z.string() }),
 ]);
 export type Target = z.infer<typeof targetSchema>;
 

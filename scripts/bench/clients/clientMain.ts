@@ -10,6 +10,8 @@ const PEER_CLIENTS = { etcd: etcdClient, nats: natsClient, postgres: postgresCli
 
 async function open(target: Target): Promise<Client> {
   if (target.client === 'mokka') return mokkaClient(connectShipped(target.ports, target.token));
+  if (target.client === 'bullmq' || target.client === 'graphile')
+    throw new Error('a queue has no such client');
   return PEER_CLIENTS[target.client](target.port, target.peersDirectory);
 }
 

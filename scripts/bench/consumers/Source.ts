@@ -5,6 +5,7 @@ import { SILENCE_MS_MAX } from '../load/load';
 import type { Run } from '../Run';
 import { ourSystem } from '../systems/mokka';
 import { callEach, keyOf, type Backlog } from './Job';
+import { openQueue } from './queueJobs';
 
 /** 200,000 events have 10,000 keys. */
 const EVENTS_A_KEY = 20;
@@ -36,11 +37,25 @@ export async function startSource(
   run.progress.show(`${system.name} starts, and gets ${events} events`);
   const { target, end } = await system.start(run);
   const client = await clientOf(target, 'v'.repeat(run.options.valueBytes));
-  await callEach(events, FILL_INFLIGHT, (at) => client.append(keyOf(at, keys)));
+  await (client.fill?.(events) ?? callEach(events, FILL_INFLIGHT, (at) => client.append(keyOf(at, keys))));
   return { system: system.name, target, append: client.append, end: () => client.end().then(end) };
 }
 
-async function clientOf(target: Target, value: string): Promise<Pick<Source, 'append' | 'end'>> {
+interface SourceClient extends Pick<Source, 'append' | 'end'> {
+  /** Writes a backlog in batches, for a client that joins no calls itself. */
+  readonly fill?: (events: number) => Promise<void>;
+}
+
+async function clientOf(target: Target, value: string): Promise<SourceClient> {
+  if (target.client === 'bullmq' || target.client === 'graphile') {
+    const queue = await openQueue(target);
+    const fill = async (events: number): Promise<void> => {
+      for (let left = events; left > 0; left -= FILL_INFLIGHT)
+        await queue.add(Array<string>(Math.min(left, FILL_INFLIGHT)).fill(value));
+      await queue.filled();
+    };
+    return { append: () => queue.add([value]), fill, end: () => queue.end() };
+  }
   if (target.client === 'mokka') {
     const log = connectShipped(target.ports, target.token);
     return { append: (key) => log.append(key, value), end: () => log.close() };

@@ -5,6 +5,8 @@ import type { Job } from './Job';
 async function run({ target, job }: { target: Target; job: Job }): Promise<void> {
   if (target.client === 'mokka')
     await (await import('./ourJobs.js')).runOurJob(target.ports, target.token, job);
+  else if (target.client === 'bullmq' || target.client === 'graphile')
+    await (await import('./queueJobs.js')).runQueueJob(target, job);
   else await (await import('./natsJobs.js')).runNatsJob(target.port, target.peersDirectory, job);
 }
 

@@ -1,6 +1,7 @@
 import { peersOf, versionsRow } from '../measures/clients';
 import type { ConsumersRow } from '../options';
 import type { Run } from '../Run';
+import { QUEUES } from '../systems/installedPeers';
 import { ourSystem } from '../systems/mokka';
 import type { System } from '../systems/System';
 import { withJobProgram, type JobRun } from './JobProcess';
@@ -32,7 +33,7 @@ export async function measureConsumers(run: Run): Promise<void> {
   const hasPeer = rows.includes('backlog') || rows.includes('batches') || rows.includes('latency');
   const systems = [
     ourSystem(),
-    ...(hasPeer ? ['nats', 'nats-sync'].flatMap((name) => peersOf(run, name)) : []),
+    ...(hasPeer ? ['nats', 'nats-sync', ...QUEUES].flatMap((name) => peersOf(run, name)) : []),
   ];
   const jobRun = withJobProgram(run);
   for (const system of systems) run.report(versionsRow(system));

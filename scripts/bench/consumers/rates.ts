@@ -2,6 +2,7 @@
 import { peakMemoryOf } from '../cluster/resources';
 import { rounded } from '../report/percentiles';
 import { rateOf } from '../report/timing';
+import { QUEUES } from '../systems/installedPeers';
 import type { System } from '../systems/System';
 import { compareSides, type Side } from './compareSides';
 import { HANDLER_MS, type Backlog, type Job } from './Job';
@@ -25,11 +26,22 @@ export async function measureBacklog(
   const backlog = backlogOf(run.options.consumersEvents);
   const sources: Source[] = [];
   // With a sync for each message, JetStream would need minutes to store the backlog.
-  for (const system of systems.filter(({ name }) => name !== 'nats-sync'))
+  for (const system of systems.filter(({ name }) => name !== 'nats-sync' && !QUEUES.includes(name)))
     sources.push(await startSource(run, backlog, system));
   const sides = sources.map((source) => timedSide(run, source.system, source, { kind, ...backlog }));
-  await compareSides(run, kind, 'rate', sides);
+  const queues = systems.filter(({ name }) => kind === 'backlog' && QUEUES.includes(name));
+  await compareSides(run, kind, 'rate', [...sides, ...queues.map((queue) => queueSide(run, queue))]);
   for (const source of sources) await source.end();
+}
+
+/** A queue removes its jobs, so each round fills a new one. It is slower, and gets the short backlog. */
+function queueSide(run: JobRun, system: System): Side {
+  const job = { kind: 'backlog', ...shortBacklog(run) } as const;
+  const measure = async (round: number): Promise<number> => {
+    const source = await startSource(run, job, system);
+    return timedSide(run, system.name, source, job).measure(round).finally(source.end);
+  };
+  return { name: system.name, measure };
 }
 
 /** Slow handlers while some keys always fail, beside the rate of slots that are never free. */
