@@ -54,3 +54,17 @@ export function readmeProgram(startPort: number): string {
     .join('')
     .replace(':2100', `:${startPort + 100}`);
 }
+
+/** The blocks of code in this language in a text. */
+export function blocksOf(text: string, language: string): string[] {
+  return [...text.matchAll(new RegExp('```' + language + '\n([^]*?)```', 'g'))].map(([, code = '']) => code);
+}
+
+/** An example below a heading of a page in docs. */
+export function example(page: string, heading: string, language: string, nth = 0): string {
+  const text = readFileSync(join(REPOSITORY, 'docs', `${page}.md`), 'utf8');
+  const below = text.split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
+  const code = blocksOf(below, language)[nth];
+  if (code === undefined) throw new Error(`"${heading}" has no example in ${language}`);
+  return code;
+}

@@ -8,7 +8,7 @@ import { healthy } from '../../support/cluster/onCluster';
 import { KEYS, Mailers, NEVER_MS } from '../../support/consumers/Mailers';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { temporaryFolder } from '../../support/temporaryFolder';
-import { example } from '../recipes/examples';
+import { example } from '../../support/pages';
 
 let http: HttpCluster;
 

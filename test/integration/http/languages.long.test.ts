@@ -9,7 +9,7 @@ import { until } from '../../support/until';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
-import { example } from '../recipes/examples';
+import { example } from '../../support/pages';
 
 /** Runs the examples of the pages for each language, unchanged, at real nodes. */
 

@@ -1,6 +1,6 @@
-import { section } from '../../support/pages';
+import { section, blocksOf } from '../../support/pages';
 import { runToEnd } from '../../support/processes/StartedProgram';
-import { blocksOf, STEP_MS_MAX } from './examples';
+import { STEP_MS_MAX } from './examples';
 
 /** The advice of docs/client.md on time in tests, under node:test as on the page. */
 

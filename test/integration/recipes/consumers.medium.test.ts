@@ -10,9 +10,9 @@ import {
 } from '../../../src/client';
 import { all } from '../../support/all';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
-import { section } from '../../support/pages';
+import { section, blocksOf } from '../../support/pages';
 import { until } from '../../support/until';
-import { blocksOf, runBlock } from './examples';
+import { runBlock } from './examples';
 
 /** The examples of docs/consumers.md and docs/consumer-operations.md, taken from the pages. */
 

@@ -22,20 +22,6 @@ export function commandsOf(heading: string): string[] {
   return /```bash\n([^]*?)\n```/.exec(section('docs/recipes.md', heading))?.[1]?.split('\n') ?? [];
 }
 
-/** The blocks of code in this language in a text. */
-export function blocksOf(text: string, language: string): string[] {
-  return [...text.matchAll(new RegExp('```' + language + '\n([^]*?)```', 'g'))].map(([, code = '']) => code);
-}
-
-/** An example below a heading of a page in docs. */
-export function example(page: string, heading: string, language: string, nth = 0): string {
-  const text = readFileSync(join(REPOSITORY, 'docs', `${page}.md`), 'utf8');
-  const below = text.split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
-  const code = blocksOf(below, language)[nth];
-  if (code === undefined) throw new Error(`"${heading}" has no example in ${language}`);
-  return code;
-}
-
 /** Runs a block of JavaScript in this process. The variables stand for its imports too. */
 export function runBlock(code: string, variables: object): Promise<unknown> {
   const body = `return (async () => { ${code.replaceAll(/^import .*/gm, '')} })()`;

@@ -1,6 +1,6 @@
 import * as crypto from 'node:crypto';
-import { section } from '../../support/pages';
-import { blocksOf, runBlock } from './examples';
+import { section, blocksOf } from '../../support/pages';
+import { runBlock } from './examples';
 
 interface Recipe {
   readonly encrypt: (secret: Buffer, text: string) => string;

@@ -7,13 +7,13 @@ import { transformSync } from '@swc/core';
 import * as client from '../../../src/client';
 import { all } from '../../support/all';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
-import { readmeProgram, section, textOf } from '../../support/pages';
+import { readmeProgram, section, textOf, blocksOf } from '../../support/pages';
 import { unless } from '../../support/processes/disturbances';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd } from '../../support/processes/StartedProgram';
 import { temporaryFolder } from '../../support/temporaryFolder';
 import { until } from '../../support/until';
-import { blocksOf, clientOf, commandsOf, environmentOf, runBlock, STEP_MS_MAX } from './examples';
+import { clientOf, commandsOf, environmentOf, runBlock, STEP_MS_MAX } from './examples';
 
 /**
  * A reader runs the examples of page after page on one cluster, and leaves the consumers running. So each

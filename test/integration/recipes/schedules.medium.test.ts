@@ -12,7 +12,8 @@ import { all } from '../../support/all';
 import { servedNode, type ServedNode } from '../../support/embedded/servedNode';
 import { runToEnd } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
-import { example, runBlock, STEP_MS_MAX } from './examples';
+import { runBlock, STEP_MS_MAX } from './examples';
+import { example } from '../../support/pages';
 
 /** The manual's examples that wait for a time. The test sets their clock, and the node keeps the real one. */
 

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import type { LogClient } from '../../../src/client';
 import { HttpCluster } from '../../support/cluster/HttpCluster';
 import { logsIn } from '../../support/cluster/transferShell';
-import { textOf } from '../../support/pages';
+import { textOf, blocksOf } from '../../support/pages';
 import { unless } from '../../support/processes/disturbances';
 import { MOKKA_CLUSTER } from '../../support/processes/programs';
 import { runToEnd, type Ending } from '../../support/processes/StartedProgram';
 import { temporaryFolder } from '../../support/temporaryFolder';
 import { until } from '../../support/until';
-import { blocksOf, clientOf, environmentOf, STEP_MS_MAX } from './examples';
+import { clientOf, environmentOf, STEP_MS_MAX } from './examples';
 
 /** The shell examples of the reference pages, as they are printed. */
 

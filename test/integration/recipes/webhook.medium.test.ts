@@ -4,7 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { StartedProgram } from '../../support/processes/StartedProgram';
 import { until } from '../../support/until';
-import { example, STEP_MS_MAX } from './examples';
+import { STEP_MS_MAX } from './examples';
+import { example } from '../../support/pages';
 
 /** The webhook of docs/consumers.md, in a process east of UTC, against a real server. */
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DESK_FILE, REPLIES, TICKET_WAIT_MS, TICKETS } from './programs/model';
-import { example } from '../../integration/recipes/examples';
+import { example } from '../../support/pages';
 
 export const PYTHON_STARTED = 'started with Python';
 
