@@ -10,19 +10,13 @@ import { wait } from '../waits';
 import type { Append } from './Append';
 import { isFinal, LinesRefused, type Outcome } from './appendRequests';
 import type { AppendSender } from './AppendSender';
-import { lengthOf, totalLength } from './BatchLength';
+import { lengthOf } from './BatchLength';
 
 /**
  * After a refused append, the next batch is limited to twice the number of appends that the refused batch
  * stored. That limit is never lower than this.
  */
 const CLIENT_BATCH_LOGS_AFTER_REFUSAL = 16;
-
-/**
- * The least characters of a batch that is sent ahead: about 60 short logs. Each batch costs the nodes a sync,
- * which a shorter one would not make up for.
- */
-const CLIENT_AHEAD_LENGTH_MIN = 8 * 1024;
 
 const DOUBT = {
   outcome: 'an earlier try may have been stored, or may still be',
@@ -32,12 +26,8 @@ const DOUBT = {
 /** One request, and the appends that wait for it. */
 interface Batch {
   readonly node: string;
-  /** The appends whose answers are read next. */
   readonly appends: readonly Append[];
-  /** The next batch, if it is sent ahead in the same request. */
-  readonly ahead: readonly Append[];
-  readonly lastSequence: number;
-  /** How many of `appends` and `ahead` have not ended. */
+  /** How many of the batch's appends have not ended. */
   waiting: number;
   /** Whether the request carries the appends. If not, it only fetches a `since` for them. */
   readonly sendsThem: boolean;
@@ -46,20 +36,14 @@ interface Batch {
 /**
  * Sends the appends of one client, so that those that succeed are in the log in the order of their calls.
  *
- * One request is in flight at a time. It has the first appends that wait, and the node stores each only after
+ * One batch is in flight at a time. It has the first appends that wait, and the node stores each only after
  * all before it in that request. So whichever try stores an append, each earlier one is in the log already,
  * has failed for its caller, or can never be stored. After a failure the rest is sent again: with the failed
  * append if it may be retried, else without it.
- *
- * A request that stays open gets its next batch ahead, before the answers to the present one. So client,
- * leader and followers work at the same time. If the present batch fails, the next one shares the fate of its
- * last append.
  */
 export class AppendQueue {
   /** The longest pause between two tries, ms. */
   pauseMsMax = CLIENT_PAUSE_MS_MAX;
-  /** See CLIENT_AHEAD_LENGTH_MIN. A simulation lowers it. */
-  aheadLengthMin = CLIENT_AHEAD_LENGTH_MIN;
   private readonly waiting = new WaitingCalls<Append>({
     late: (append) => this.fail(append, this.endpoints.explain(this.lateError(append))),
     aborted: (append) => this.fail(append, append.signal?.reason),
@@ -97,7 +81,6 @@ export class AppendQueue {
     const { current } = this;
     const wasLast = current !== null && this.isCurrent(append) && --current.waiting === 0;
     if (wasLast || this.waiting.count === 0) this.ending.abort();
-    if (wasLast) this.current = null;
     return mayBeStored;
   }
 
@@ -110,7 +93,7 @@ export class AppendQueue {
   private async run(): Promise<void> {
     this.isRunning = true;
     for (;;) {
-      await this.waiting.gather(this.batchLogs + (this.current?.waiting ?? 0));
+      await this.waiting.gather(this.batchLogs);
       if (this.waiting.count === 0) break;
       if (this.ending.signal.aborted) this.ending = new AbortController();
       await this.sendFirst(this.ending.signal);
@@ -125,18 +108,16 @@ export class AppendQueue {
   private async sendFirst(signal: AbortSignal): Promise<void> {
     const { endpoints } = this;
     const node = endpoints.current;
-    const recentSince = this.sender.since(this.current !== null);
-    const unsent = this.firstUnsent(endpoints.stateOf(node).role === null ? 1 : this.batchLogs);
-    const renewed = unsent.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
+    const recentSince = this.sender.since();
+    const appends = this.firstAppends(endpoints.stateOf(node).role === null ? 1 : this.batchLogs);
+    const renewed = appends.filter(({ keepsSince, isInDoubt }) => !keepsSince && !isInDoubt);
     for (const append of renewed) append.since = recentSince ?? undefined;
-    if (this.refusesForeign(unsent)) return;
+    if (this.refusesForeign(appends)) return;
     const sendsThem = recentSince !== null || renewed.length === 0;
-    const batch = (this.current = batchOf(this.current?.node ?? node, ...this.divide(unsent), sendsThem));
+    const batch = (this.current = { node, appends, waiting: appends.length, sendsThem });
     const outcome = await this.send(batch, signal);
-    if (!this.sender.isAhead) this.current = null;
+    this.current = null;
     const fault = this.settle(batch, outcome);
-    const goesOn = this.current !== null && countWaiting(batch.ahead) > 0;
-    this.current = goesOn ? batchOf(batch.node, batch.ahead, [], true) : null;
     if (fault === null || outcome.results.length > 0) this.faults = 0;
     this.lastError = signal.aborted ? this.lastError : (fault?.error ?? null);
     if (fault !== null && this.waiting.count > 0)
@@ -159,24 +140,10 @@ export class AppendQueue {
     return this.waiting.count < count;
   }
 
-  /**
-   * Chooses the appends whose answers are read next, and those that are sent ahead. If none are in flight,
-   * each part gets half.
-   */
-  private divide(unsent: readonly Append[]): [appends: readonly Append[], ahead: readonly Append[]] {
-    const { current, sender } = this;
-    const ahead = current === null ? unsent.slice(Math.ceil(unsent.length / 2)) : unsent;
-    const sendsAhead = totalLength(ahead) >= this.aheadLengthMin && sender.takesAhead(ahead);
-    if (current !== null) return [current.appends, sendsAhead ? ahead : []];
-    const first = unsent.slice(0, unsent.length - ahead.length);
-    return sendsAhead && sender.takesAhead(first) ? [first, ahead] : [unsent, []];
-  }
-
-  private firstUnsent(countMax: number): Append[] {
+  private firstAppends(countMax: number): Append[] {
     const first: Append[] = [];
     let length = 0;
     for (const append of this.waiting.list()) {
-      if (this.isCurrent(append)) continue;
       length += lengthOf(append);
       if (first.length === countMax || (length > this.batchLength && first.length > 0)) break;
       first.push(append);
@@ -184,10 +151,10 @@ export class AppendQueue {
     return first;
   }
 
-  private async send({ appends, ahead, sendsThem }: Batch, signal: AbortSignal): Promise<Outcome> {
-    const onDoubt = (): void => doubt(appends.concat(ahead));
+  private async send({ appends, sendsThem }: Batch, signal: AbortSignal): Promise<Outcome> {
+    const onDoubt = (): void => appends.forEach((append) => (append.isInDoubt = true));
     try {
-      if (sendsThem) return await this.sender.send(appends, ahead, signal, onDoubt);
+      if (sendsThem) return await this.sender.send(appends, signal, onDoubt);
       await this.sender.fetchSince(signal);
       return { results: [], failure: null, mayHaveStoredMore: false };
     } catch (thrown) {
@@ -207,7 +174,7 @@ export class AppendQueue {
    * node.
    */
   private settle(
-    { node, appends, ahead, sendsThem }: Batch,
+    { node, appends, sendsThem }: Batch,
     { results, failure, mayHaveStoredMore }: Outcome,
   ): Fault | null {
     results.forEach((result, at) => {
@@ -224,7 +191,8 @@ export class AppendQueue {
     // An append that fails with INTERNAL is not marked as in doubt: that code already says that it may be
     // stored.
     const firstInDoubt = results.length + (failure instanceof Fault ? 0 : 1);
-    if (sendsThem && mayHaveStoredMore) doubt(appends.slice(firstInDoubt).concat(ahead));
+    if (sendsThem && mayHaveStoredMore)
+      for (const append of appends.slice(firstInDoubt)) append.isInDoubt = true;
     if (failure instanceof Fault) return failure;
     // This try stored nothing, and no earlier one did. So the next try may have a newer `since`. That is safe
     // even if the cluster was restored meanwhile, because a transaction keeps the identity of its reads.
@@ -272,35 +240,10 @@ export class AppendQueue {
   }
 
   /**
-   * Whether a waiting append is in flight. A request has the oldest appends, so comparing sequence numbers is
-   * enough.
+   * Whether a waiting append is in the batch in flight. A batch has the oldest appends, so comparing sequence
+   * numbers is enough.
    */
   private isCurrent({ sequence }: Append): boolean {
-    return sequence <= (this.current?.lastSequence ?? 0);
+    return sequence <= (this.current?.appends.at(-1)?.sequence ?? 0);
   }
-}
-
-function batchOf(
-  node: string,
-  appends: readonly Append[],
-  ahead: readonly Append[],
-  sendsThem: boolean,
-): Batch {
-  const lastSequence = (ahead.at(-1) ?? appends.at(-1))?.sequence ?? 0;
-  return {
-    node,
-    appends,
-    ahead,
-    lastSequence,
-    waiting: countWaiting(appends) + countWaiting(ahead),
-    sendsThem,
-  };
-}
-
-function countWaiting(appends: readonly Append[]): number {
-  return appends.reduce((count, { hasEnded }) => (hasEnded ? count : count + 1), 0);
-}
-
-function doubt(appends: readonly Append[]): void {
-  for (const append of appends) append.isInDoubt = true;
 }

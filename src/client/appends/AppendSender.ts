@@ -18,10 +18,10 @@ import {
   type Outcome,
 } from './appendRequests';
 import { AppendStream } from './AppendStream';
-import { BatchLength, totalLength } from './BatchLength';
+import { BatchLength, lengthOf } from './BatchLength';
 
 /**
- * Sends batches of appends in the cheapest way: a single log as JSON, several as NDJSON lines,
+ * Sends one batch of appends at a time, in the cheapest way: a single log as JSON, several as NDJSON lines,
  * and batches that follow each other closely in an AppendStream. Meanwhile it looks for the leader among the
  * endpoints.
  */
@@ -48,25 +48,13 @@ export class AppendSender {
   /**
    * Undoes {@link pause}. Returns the `since` for first tries at the current node; null if {@link fetchSince}
    * must get one.
-   *
-   * @param awaitsAhead whether the next batch is the one that was sent ahead. Its stream then stays open.
    */
-  since(awaitsAhead: boolean): string | null {
+  since(): string | null {
     const { endpoints } = this.requests;
     this.isPaused = false;
-    if (!awaitsAhead && !this.hasFreshStream) this.closeStream();
+    if (!this.hasFreshStream) this.closeStream();
     this.stream?.resume();
     return this.stream?.since ?? endpoints.recentSince;
-  }
-
-  /** Whether the answers to a batch that was sent ahead can still be read. */
-  get isAhead(): boolean {
-    return this.stream?.isAhead === true;
-  }
-
-  /** Whether these logs can go into the open stream, and so need not wait for the answers to earlier ones. */
-  takesAhead(logs: readonly NamedWrite[]): boolean {
-    return this.stream?.takesLines(this.keepOpenMs) === true && this.fitsStream(logs);
   }
 
   /**
@@ -99,24 +87,18 @@ export class AppendSender {
   /**
    * Sends logs to the current node, and to other nodes if the response is late. Call {@link since} before.
    *
-   * @param ahead the next batch, if {@link takesAhead} allows it. Only the stream gets it.
    * @param onDoubt called if a try other than the one with the result may have stored logs, or may yet
    * @throws RequestError or Fault if none was stored
    */
-  async send(
-    logs: readonly NamedWrite[],
-    ahead: readonly NamedWrite[],
-    signal: AbortSignal,
-    onDoubt: () => void,
-  ): Promise<Outcome> {
+  async send(logs: readonly NamedWrite[], signal: AbortSignal, onDoubt: () => void): Promise<Outcome> {
     const { requests, times } = this;
     const first = this.firstRequest(logs, signal);
     if (requests.leaderSearch.isDue) void this.findLeader();
-    const length = totalLength(logs);
+    const length = logs.reduce((sum, log) => sum + lengthOf(log), 0);
     // A single long log cannot be split to suit a slow link, so it gets a longer timeout.
     const ms = requests.idle + slowestMs(Math.max(0, length - this.batchLength.max));
     const attempt = (request: HttpRequest): Promise<{ request: HttpRequest; outcome: Outcome }> =>
-      this.outcomeOf(request, logs, ahead, ms).then((outcome) => ({ request, outcome }));
+      this.outcomeOf(request, logs, ms).then((outcome) => ({ request, outcome }));
     let isWhole = false;
     const sentAt = performance.now();
     try {
@@ -153,9 +135,13 @@ export class AppendSender {
   /**
    * The request for a batch's first try: the open stream, or a new request. A stream begins at a node that
    * lets requests stay open, when a batch follows a stored one closely.
+   *
+   * Conflicts are usual for transactions, so their stream continues after a conflict. A conditional log of
+   * `appendMany` needs a stream that stops at a conflict.
    */
   private firstRequest(logs: readonly NamedWrite[], signal: AbortSignal): HttpRequest {
-    if (!this.fitsStream(logs)) this.closeStream();
+    const skipsConflicts = logs.some((write) => write.logs !== undefined) && maySkipConflicts(logs);
+    if (this.stream?.skipsConflicts === true ? logs.some(stopsRest) : skipsConflicts) this.closeStream();
     if (this.stream !== null) return this.stream.request;
     const { requests } = this;
     const request = requests.newRequest(signal);
@@ -166,24 +152,14 @@ export class AppendSender {
       recentSince !== null &&
       performance.now() - this.storedAt < CLIENT_SINCE_MS
     )
-      this.stream = new AppendStream(requests, request, recentSince, expectsConflicts(logs));
+      this.stream = new AppendStream(requests, request, recentSince, skipsConflicts);
     return request;
   }
 
-  /** A conditional log of `appendMany` needs a stream that stops at a conflict. */
-  private fitsStream(logs: readonly NamedWrite[]): boolean {
-    return !(this.stream?.skipsConflicts === true ? logs.some(stopsRest) : expectsConflicts(logs));
-  }
-
-  private async outcomeOf(
-    request: HttpRequest,
-    logs: readonly NamedWrite[],
-    ahead: readonly NamedWrite[],
-    ms: number,
-  ): Promise<Outcome> {
+  private async outcomeOf(request: HttpRequest, logs: readonly NamedWrite[], ms: number): Promise<Outcome> {
     const { requests, stream } = this;
     const session = await this.session();
-    if (stream?.request === request) return await stream.append(logs, ahead, session, ms);
+    if (stream?.request === request) return await stream.append(logs, session, ms);
     const [first] = logs;
     // A node that has not answered yet gets only the first log. A longer batch reaches it only by a failover.
     if (first !== undefined && (logs.length === 1 || !this.hasAnswered(request.node))) {
@@ -205,12 +181,8 @@ export class AppendSender {
   }
 
   private get hasFreshStream(): boolean {
-    return this.stream?.isFresh(this.keepOpenMs) === true;
-  }
-
-  private get keepOpenMs(): number {
     const { endpoints } = this.requests;
-    return endpoints.stateOf(endpoints.current).keepOpenMs;
+    return this.stream?.isFresh(endpoints.stateOf(endpoints.current).keepOpenMs) === true;
   }
 
   private closeStream(): void {
@@ -221,9 +193,4 @@ export class AppendSender {
   private findLeader(): Promise<void> {
     return this.requests.findLeader(NO_APPENDS, (this.searching ??= new AbortController()).signal);
   }
-}
-
-/** Conflicts are usual for transactions, so their stream continues after a conflict. */
-function expectsConflicts(logs: readonly NamedWrite[]): boolean {
-  return logs.some((write) => write.logs !== undefined) && maySkipConflicts(logs);
 }

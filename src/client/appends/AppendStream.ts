@@ -14,8 +14,6 @@ export class AppendStream extends LineStream {
   private first: Pick<LogEntry, 'index' | 'term'> | null = null;
   /** Whether the stream's `since`, or the role of its node, may be out of date. */
   private isOutdated = false;
-  /** Whether the next batch is sent already. Only this class sets it. */
-  isAhead = false;
 
   /**
    * @param since the `since` of the logs that have none of their own
@@ -31,28 +29,13 @@ export class AppendStream extends LineStream {
   }
 
   override isFresh(keepOpenMs: number): boolean {
-    return !this.isAhead && super.isFresh(keepOpenMs);
+    return !this.isOutdated && super.isFresh(keepOpenMs);
   }
 
-  override takesLines(keepOpenMs: number): boolean {
-    return !this.isOutdated && super.takesLines(keepOpenMs);
-  }
-
-  /**
-   * Sends a batch, unless the last call has sent it ahead, and reads its answers.
-   *
-   * @param ahead the next batch, which is sent now too
-   * @throws Fault
-   */
-  async append(
-    logs: readonly NamedWrite[],
-    ahead: readonly NamedWrite[],
-    session: string,
-    ms: number,
-  ): Promise<Outcome> {
+  /** Sends a batch, and reads its answers. @throws Fault */
+  async append(logs: readonly NamedWrite[], session: string, ms: number): Promise<Outcome> {
     const { since, skipsConflicts } = this;
-    const body = (this.isAhead ? '' : linesOf(logs, since)) + linesOf(ahead, since);
-    this.isAhead = ahead.length > 0;
+    const body = linesOf(logs, since);
     const opening = (): RequestContent =>
       requestForLines(body, session, since, { staysOpen: true, skipsConflicts });
     const outcome = outcomeOfMany(logs, await this.send(body, opening, logs.length, ms), skipsConflicts);

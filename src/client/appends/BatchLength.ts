@@ -28,10 +28,6 @@ export function lengthOf(write: NamedWrite): number {
   return CLIENT_LINE_LENGTH_OWN + length + (write.idempotencyKey?.length ?? 0);
 }
 
-export function totalLength(writes: readonly NamedWrite[]): number {
-  return writes.reduce((sum, write) => sum + lengthOf(write), 0);
-}
-
 /**
  * Fits the length of batches to the speed of the network. Behind some proxies a batch gets no answer before
  * all of the batch has arrived, so it must arrive well within the client's timeout `idle`.

@@ -28,8 +28,8 @@ export type AppendOf = (
 
 /**
  * One call of `appendMany`. It takes logs from their source while fewer than two batches of them wait: one is
- * in flight, and the next is ready or sent ahead. The first failure cancels all later logs synchronously, so
- * none of them is sent without the failed log.
+ * in flight, and the next is ready. The first failure cancels all later logs synchronously, so none of them
+ * is sent without the failed log.
  */
 export class ManyAppends {
   /** The appends without a result, in order, each with the log that the source gave. */

@@ -13,8 +13,6 @@ export class LineStream {
   private answeredAt = this.openedAt;
   private cancelClose = NOTHING;
   private isClosed = false;
-  /** The text that came in one piece with the last answers, and follows them. */
-  private unread = '';
 
   constructor(
     private readonly requests: NodeRequests,
@@ -28,35 +26,30 @@ export class LineStream {
    * @param keepOpenMs how long the node lets a request stay open, by its last Mokka-Keep-Open header
    */
   isFresh(keepOpenMs: number): boolean {
-    return this.takesLines(keepOpenMs) && this.unread === '' && !this.request.isReadable;
-  }
-
-  /** Whether the stream is open, young, and at the current node. */
-  takesLines(keepOpenMs: number): boolean {
+    const { request } = this;
     const now = performance.now();
     const isOld = now - this.openedAt >= keepOpenMs || now - this.answeredAt >= CLIENT_SINCE_MS;
-    return !isOld && !this.isClosed && this.request.node === this.requests.endpoints.current;
+    return (
+      !isOld && !this.isClosed && !request.isReadable && request.node === this.requests.endpoints.current
+    );
   }
 
   /**
-   * Sends lines, if any, and reads the next `count` lines of the response, or up to its end.
+   * Sends a batch of lines, and reads `count` lines of the response, or up to its end.
    *
    * @param opening makes the request for these lines. Only the first batch needs it.
    * @throws Fault
    */
   async send(body: string, opening: () => RequestContent, count: number, ms: number): Promise<NodeAnswer> {
     const { request } = this;
-    if (request.head !== null && body !== '') request.write(body);
+    if (request.head !== null) request.write(body);
     const head = request.head ?? (await this.requests.begin(request, opening(), ms));
     let text = '';
     for (let lines = 0; lines < count && text.length <= CLIENT_ANSWER_LENGTH_MAX;) {
-      const piece = this.unread || (await request.read(ms));
+      const piece = await request.read(ms);
       if (piece === null) break;
-      let end = 0;
-      while (lines < count && (end = piece.indexOf('\n', end) + 1) > 0) lines++;
-      if (lines < count || head.status >= 400) end = piece.length;
-      text += piece.slice(0, end);
-      this.unread = piece.slice(end);
+      for (let at = piece.indexOf('\n'); at >= 0; at = piece.indexOf('\n', at + 1)) lines++;
+      text += piece;
     }
     this.answeredAt = performance.now();
     return answerOf(request.node, head, text);

@@ -16,7 +16,7 @@ import type { TransactionChecks } from './checks/TransactionChecks';
 import { ClientProcess } from './ClientProcess';
 import { ClientNetwork } from './network/ClientNetwork';
 import { TOKEN } from './network/SimulatedServer';
-import { TRANSACTION_TIME_FACTOR, usesTransactions, type Profile, sendsAhead } from './profiles';
+import { TRANSACTION_TIME_FACTOR, usesTransactions, type Profile } from './profiles';
 
 /** The parts that all programs of a schedule share. */
 export interface World {
@@ -100,12 +100,11 @@ export class Program {
   }
 
   get client(): LogClient {
-    if (this.made) return this.made;
     const { urls, transport } = this.network;
-    const requests = new NodeRequests(new Endpoints(urls), TOKEN, CLIENT_IDLE_MS, transport);
-    this.made = new LogClient({ endpoints: urls }, requests);
-    if (sendsAhead(this.world.cluster.settings.seed)) this.made.calls['appends'].aheadLengthMin = 1;
-    return this.made;
+    return (this.made ??= new LogClient(
+      { endpoints: urls },
+      new NodeRequests(new Endpoints(urls), TOKEN, CLIENT_IDLE_MS, transport),
+    ));
   }
 
   /** Aborted when the present round is over. */

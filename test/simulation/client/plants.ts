@@ -117,18 +117,6 @@ export const CLIENT_PLANTS: readonly ClientPlant[] = [
       ),
   },
   {
-    name: 'ahead-not-in-doubt',
-    story: 'An append that is sent ahead counts as unsent at its deadline.',
-    rule: 'Refusal',
-    plant: () =>
-      wrap(
-        AppendQueue.prototype as unknown as { mayBeStored: AppendQueue['mayBeStored'] },
-        'mayBeStored',
-        (mayBeStored, queue, append) =>
-          mayBeStored(append) && !(queue as unknown as AppendQueue)['current']?.ahead.includes(append),
-      ),
-  },
-  {
     name: 'stream-skips-log',
     story: 'A stream goes on one log too late at its next node.',
     rule: 'Every log',

@@ -91,11 +91,6 @@ export function usesLocks(seed: number): boolean {
   return Math.floor(seed / 100) % 10 === 6 && !usesConsumer(seed);
 }
 
-/** With the seeds 400 to 499, 1400 to 1499, and so on, the client sends even the shortest batches ahead. */
-export function sendsAhead(seed: number): boolean {
-  return Math.floor(seed / 100) % 10 === 4;
-}
-
 /** All seeds from this one on have a consumer. Random seeds are lower. */
 export const CONSUMER_SEEDS = 10_000_000_000;
 

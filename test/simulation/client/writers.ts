@@ -5,7 +5,6 @@ import type { LogEntry } from '../../../src/shared/contract';
 import { VALUE_BYTES_MAX } from '../../../src/limits/log';
 import { DOUBTS } from './checks/AppendChecks';
 import type { Activity, Program } from './Program';
-import { sendsAhead } from './profiles';
 
 export const KEYS = ['a1', 'a2', 'b'];
 
@@ -43,17 +42,8 @@ async function appendAtOnce(program: Program): Promise<void> {
 
 /** Appends without a pause share a request that stays open. */
 async function appendInRow(program: Program): Promise<void> {
-  const row = async (): Promise<void> => {
-    for (let left = program.random.between(5, 30); left > 0 && !program.roundSignal.aborted; left--)
-      await append(program);
-  };
-  const { random, world, network } = program;
-  if (!sendsAhead(world.cluster.settings.seed)) return row();
-  // Several rows keep two batches in flight. Other faults rarely strike just then.
-  const breakStream = (): void =>
-    network.open.find(({ answer }) => answer?.request.startsWith('POST /v1/log'))?.reset();
-  const broken = world.profile.faults !== 'none' && program.process.sleep(random.below(40)).then(breakStream);
-  await Promise.all([row(), row(), row(), row(), broken]);
+  for (let left = program.random.between(5, 30); left > 0 && !program.roundSignal.aborted; left--)
+    await append(program);
 }
 
 function insist(program: Program): Promise<void> {

@@ -6,8 +6,6 @@ import { NodeTransfer } from '../../../src/client/transports/nodeTransport';
 import { fake, stopFakes } from '../../support/fakes/clientFixture';
 import { TestServer } from '../../support/fakes/FakeHttpNode';
 import { entry } from '../../support/fakes/FakeNode';
-import { until } from '../../support/until';
-import { RequestError } from '../../../src/shared/requestErrors';
 import { HTTP_KEEP_OPEN_MS } from '../../../src/http/routes/answerHeaders';
 
 /** Appends that follow each other closely share a request. */
@@ -138,84 +136,6 @@ describe('a stream of appends', () => {
       opened.node.held = null;
       stop.abort('enough');
       expect([await held, (await log.append('k', 'b')).log.value.value]).toEqual(['enough', 'b']);
-    });
-  });
-
-  describe('with long batches', () => {
-    const value = 'v'.repeat(9000);
-    const appendAll = (log: ReturnType<typeof connect>, keys: string[]) =>
-      keys.map((key) => log.append(key, value));
-    const keysFrom = (from: number) => opened.node.log.slice(from).map(({ log }) => log.key);
-
-    /** The node holds back the answer to the key `held`, until the result is settled. */
-    function hold() {
-      const held = Promise.withResolvers<void>();
-      const { logApi } = opened.node;
-      const push = logApi.push.bind(logApi);
-      jest.spyOn(logApi, 'push').mockImplementation(async (...given) => {
-        const stored = await push(...given);
-        if (given[0] === 'held') await held.promise;
-        return stored;
-      });
-      return held;
-    }
-
-    test('gets the next one while the last one is unanswered', async () => {
-      await inStream(async (log) => {
-        const [from, held] = [opened.node.log.length, hold()];
-        const [first, second] = appendAll(log, ['a', 'held']);
-        await first;
-        const third = log.append('c', value);
-        await until(10_000, 'the third log', () => keysFrom(from).length === 3 || undefined);
-        held.resolve();
-        expect(await Promise.all([first, second, third])).toEqual(opened.node.log.slice(from));
-      });
-      expect(streams).toEqual([4]);
-    });
-
-    test('is not read on if all appends that were sent ahead are aborted', async () => {
-      await inStream(async (log) => {
-        const [held, ending] = [hold(), new AbortController()];
-        const first = log.append('a', value);
-        const aborted = log.append('held', value, { signal: ending.signal }).catch(() => 'aborted');
-        await first;
-        ending.abort();
-        const later = log.append('c', 'short');
-        held.resolve();
-        expect([await aborted, await later]).toEqual(['aborted', opened.node.log.at(-1)]);
-      });
-    });
-
-    test.each([
-      ['UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME'],
-      ['BUSY', 'STORE_FULL'],
-    ] as const)(
-      'ends with %s, and a refused retry of what was sent ahead then has %s',
-      async (code, last) => {
-        await inStream(async (log) => {
-          jest
-            .spyOn(opened.node.logApi, 'push')
-            .mockRejectedValueOnce(new RequestError(code, 'the first try'))
-            .mockRejectedValue(new RequestError('STORE_FULL', 'a later try'));
-          const errors = await Promise.all(
-            appendAll(log, ['a', 'b']).map((call) => call.catch((error: unknown) => error)),
-          );
-          expect(errors).toMatchObject([{ code: last }, { code: last }]);
-        });
-      },
-    );
-
-    test('reports an append that was sent ahead as unknown at its deadline', async () => {
-      await inStream(async (log) => {
-        const held = hold();
-        const first = log.append('held', value);
-        const second = log.append('b', value, { deadline: 50 });
-        await until(10_000, 'the second log', () => keysFrom(-1)[0] === 'b' || undefined);
-        now += 50;
-        await expect(second).rejects.toMatchObject({ code: 'UNKNOWN_OUTCOME' });
-        held.resolve();
-        await first;
-      });
     });
   });
 

@@ -1,6 +1,6 @@
 import { runClientSchedule } from '../../client/ClientSchedule';
 import { CLIENT_PLANTS, type ClientPlant } from '../../client/plants';
-import { PROFILES, usesBusyKey, usesLocks, sendsAhead } from '../../client/profiles';
+import { PROFILES, usesBusyKey, usesLocks } from '../../client/profiles';
 import { playStory } from '../../scenarios/stories/stories';
 import { seedWithExpiry } from '../../simulator/expiry/expiryPlan';
 import { seedWithPairs } from '../../simulator/pairs/pairPlan';
@@ -89,7 +89,7 @@ function searchInClient(plant: ClientPlant): PlantSearch {
 
 /** The distance to the next seed with the same profile and features: see client/profiles.ts. */
 function stepFrom(seed: number, rule: string): number {
-  if (usesLocks(seed) || sendsAhead(seed)) return 1000;
+  if (usesLocks(seed)) return 1000;
   if (usesBusyKey(seed)) return 16 * PROFILES.length;
   return rule === 'Transactions' ? 4 * PROFILES.length : PROFILES.length;
 }
