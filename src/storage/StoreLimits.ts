@@ -88,10 +88,10 @@ export const DISK_POLL_MS = 1000;
 export const RESERVE_AFTER_MS = 10_000;
 
 /**
- * The pause in ms after each write to the file that reserves disk space. So 64 MiB take half a minute, and
- * the journal's syncs stay short.
+ * The pause in ms after each write to the file that reserves disk space. So the journal's syncs stay short,
+ * and 64 MiB take seven seconds. Until then a node may have no space for what a full disk needs.
  */
-export const RESERVE_STEP_MS = 500;
+export const RESERVE_STEP_MS = 100;
 
 /**
  * The pause in ms before archiving a file is retried. So a retry comes soon after somebody has freed space,
