@@ -21,7 +21,7 @@ const CLIENT_TURNS_CLOSED_MS_MAX = 30_000;
  * After this many turns without a read, a client leaves the key alone for CLIENT_GAP_ROUND_TRIPS. Other
  * clients can commit only then: at any other time, a commit comes between their read and their own.
  */
-export const CLIENT_TURNS_BEFORE_GAP = 16;
+export const CLIENT_TURNS_BEFORE_GAP = 24;
 
 /** A longer gap lets other clients in sooner, but gives up more of the time that the turns have saved. */
 const CLIENT_GAP_ROUND_TRIPS = 5;
