@@ -57,6 +57,11 @@ export class MainReader {
       }
   }
 
+  /** Whether it has more to read, and waits for nothing but its next step. */
+  get isReading(): boolean {
+    return this.endWait === null && this.parts.backlog.next <= this.parts.node.reads.committedLogNumber;
+  }
+
   /** Call it when the capacity, the options or the skips may have changed. */
   wake(): void {
     this.endWait?.();

@@ -1,5 +1,5 @@
 import type { StoredWork } from '../../api';
-import { AWAITED_WORKER_MS, IDLE_CHECK_MS, IDLE_WORKER_MS } from '../../limits/work';
+import { AWAITED_WORKER_MS, IDLE_CHECK_MS, IDLE_WORKER_MS, READ_STEP_LOGS } from '../../limits/work';
 import type { Control, Progress } from '../../shared/consumers/records';
 import { isPlain, type Reached, type WorkRequest } from '../../shared/consumers/work';
 import type { WorkerPair } from '../../shared/consumers/workerPairs';
@@ -154,6 +154,7 @@ export class ConsumerWork implements SavedWorkers {
     }
     worker.hasHeard(heard);
     await (worker.turn = worker.turn.then(() => this.takeResults(worker, request)).catch(this.end));
+    if (request.ahead >= READ_STEP_LOGS) await this.awaitReader(request.ahead);
     const handOut = await this.handOutFor(worker, request, signal);
     const maySend = (await handOut?.saved) !== false && !this.erasedEvents.areIn(handOut);
     if (this.ending.signal.aborted) return null;
@@ -280,6 +281,15 @@ export class ConsumerWork implements SavedWorkers {
     // The other workers must not begin what they have fetched ahead.
     if (keys.pausesAll && !wasPaused) this.handOuts.answerAll();
     this.update();
+  }
+
+  /**
+   * Gives the main reader the steps that it needs for an answer of this many events. A quick worker would
+   * otherwise get one step's events in each answer, and a request costs as much as a hundred events.
+   */
+  private async awaitReader(events: number): Promise<void> {
+    for (let left = events; left > 0 && this.reader.isReading; left -= READ_STEP_LOGS)
+      await this.parts.node.reads.turn();
   }
 
   private async handOutFor(
