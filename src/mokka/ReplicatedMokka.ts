@@ -291,6 +291,11 @@ export abstract class ReplicatedMokka extends SafeElection implements ClusterNod
     return this.nodeReads.committedLog;
   }
 
+  /** @internal The number of pairs that this node has in memory. */
+  get pairCount(): number {
+    return this.replicatedLog.pairs.index.count;
+  }
+
   /** @internal Why this node takes no pushes now; null if it does. */
   get pushRefusal(): RequestError | null {
     return this.gate.refusal();

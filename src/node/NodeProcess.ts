@@ -15,14 +15,7 @@ import { limitNameLookups } from '../transport/nameLookup';
 import { watchedStore } from '../storage/watch/watchedStore';
 import { leave } from './leave';
 import { openServers } from './openServers';
-import { MiB } from '../limits/bytes';
-import { limitYoungGeneration } from '../system/v8Flags';
-
-/**
- * Under load, V8's young generation doubles until it holds this much. So it ends at 32 MiB, where V8 would
- * take twice as much and append no faster. With 16 MiB, many clients would lose 2% of their speed.
- */
-const YOUNG_BYTES = 24 * MiB;
+import { tuneNode } from './tuneForLoad';
 
 /**
  * The parts around a node that runs in its own process: its logger, its store, and its inputs for commands.
@@ -60,7 +53,7 @@ export class NodeProcess {
   async askCommand(mokka: TCPMokka): Promise<void> {
     const { config, logger, life } = this;
     const { index, members, dataDirectory } = config;
-    limitYoungGeneration(YOUNG_BYTES);
+    tuneNode(() => mokka.pairCount);
     mokka.on('state', () => {
       if (mokka.state === NodeStates.LEADER) notifySupervisor({ event: 'leads' });
     });

@@ -4,6 +4,18 @@ import { join } from 'node:path';
 import { REPOSITORY } from '../../support/repository';
 import { temporaryFolder } from '../../support/temporaryFolder';
 
+/**
+ * Collects the whole heap, 40 MB, twice; V8 says after each how far the heap may grow: some MB beside its
+ * factor.
+ */
+const COLLECT = `
+  globalThis.kept = Array.from({ length: 500 }, () => new Array(10_000).fill({}));
+  const { tuneForLoad } = require('./dist/node/tuneForLoad.js');
+  if (process.argv[1] === 'tuned') tuneForLoad();
+  gc();
+  gc();
+`;
+
 /** Keeps many objects from one place in the code. Says whether most of the next ones from there are young. */
 const KEEP_OBJECTS = `
   const { tuneForLoad } = require('./dist/node/tuneForLoad.js');
@@ -45,6 +57,30 @@ function output(flags: readonly string[], code: string, how: How): string {
   return stdout;
 }
 
+/** By what the heap's size is multiplied until it is collected again; V8 alone would multiply it by 1.5. */
+function heapGrowth(how: How, before = ''): number {
+  const flags = ['--expose-gc', '--trace-gc-verbose', '--heap-growing-percent=50'];
+  const limits = output(flags, before + COLLECT, how).matchAll(
+    /\[HeapController\] Limit: old size: (\d+) KB, new limit: (\d+) KB/g,
+  );
+  const [, size, limit] = [...limits].at(-1) ?? [];
+  return Number(limit) / Number(size);
+}
+
+test('the heap grows to four times its surviving data before it is collected again', () => {
+  expect(heapGrowth('as usual')).toBeLessThan(2.5);
+  expect(heapGrowth('tuned')).toBeGreaterThanOrEqual(4);
+});
+
+test('with a million pairs the heap grows far less', () => {
+  const withPairs = `
+    globalThis.setInterval = (fit) => (fit(), { unref() {} });
+    require('./dist/node/startSmall.js');
+    require('./dist/node/tuneForLoad.js').tuneNode(() => 1e6);
+  `;
+  expect(heapGrowth('as usual', withPairs)).toBeLessThan(2.5);
+});
+
 test('objects begin in the young generation, however long earlier ones have lived', () => {
   const flags = [
     '--allow-natives-syntax',
@@ -56,10 +92,10 @@ test('objects begin in the young generation, however long earlier ones have live
   expect(output(flags, KEEP_OBJECTS, 'tuned')).toBe('young\n');
 });
 
-test('a young generation that is limited to 24 MiB grows until it holds 32', () => {
+test('the young generation of a node under load grows until it holds 32 MiB', () => {
   const code = `
     require('./dist/node/startSmall.js');
-    require('./dist/system/v8Flags.js').limitYoungGeneration(24 * 2 ** 20);
+    require('./dist/node/tuneForLoad.js').tuneNode(() => 0);
     const kept = [];
     let bytes = 0;
     (function allocate(turn) {
@@ -98,16 +134,17 @@ test.each([
     const code = `
     Object.defineProperty(process.versions, 'node', { value: '${version}' });
     process.env.MOKKA_V8_FLAGS = '${value}';
-    const { tuneForLoad } = require('./dist/node/tuneForLoad.js');
+    globalThis.setInterval = (fit) => (fit(), { unref() {} });
+    const { tuneForLoad, tuneNode } = require('./dist/node/tuneForLoad.js');
     const { limitHeap } = require('./dist/cli/process/limitHeap.js');
-    for (const tune of [tuneForLoad, limitHeap]) {
+    for (const tune of [tuneForLoad, () => tuneNode(() => 1e6), limitHeap]) {
       let isSet = false;
       require('v8').setFlagsFromString = () => (isSet = true);
       tune();
       console.log(String(isSet));
     }
   `;
-    expect(output([], code, 'tuned')).toBe(`${setsFlags}\n`.repeat(2));
+    expect(output([], code, 'tuned')).toBe(`${setsFlags}\n`.repeat(3));
   },
 );
 
