@@ -68,6 +68,9 @@ async function together(...calls: (Work | ReturnType<typeof call>)[]) {
   };
 }
 
+/** The time of the read and the commits before a gap. */
+const ROW_MS = 20 + 10 * CLIENT_TURNS_BEFORE_GAP;
+
 const times = <Item>(count: number, item: Item) => Array<Item>(count).fill(item);
 const get = async (tx: Transaction, key = 'a') => Number((await tx.kv().get(key))?.value ?? 0);
 const read: Work = (tx) => get(tx);
@@ -490,9 +493,9 @@ describe('the gap for other clients', () => {
   });
 
   test('is followed by a read in each turn for 5 s, if another client has used it', async () => {
-    setTimeout(() => store.put('a', '100'), 200);
+    setTimeout(() => store.put('a', '100'), ROW_MS + 20);
     const { ms, results } = await together(...row, add, add, add);
-    expect([results.at(-1), ms.slice(-3)]).toEqual([102, [250, 270, 290]]);
+    expect([results.at(-1), ms.slice(-3)]).toEqual([102, [70, 90, 110].map((ms) => ROW_MS + ms)]);
     jest.advanceTimersByTime(5_000);
     expect((await together(add, add)).ms).toEqual([20, 30]);
   });
@@ -503,8 +506,8 @@ describe('the gap for other clients', () => {
   });
 
   test('ends at the limit of the wait', async () => {
-    const { ms } = await together(...row.map((work) => call(work)), call(add, 1_900));
-    expect(ms.slice(-2)).toEqual([180, 190 + 20]);
+    const { ms } = await together(...row.map((work) => call(work)), call(add, 10 * (ROW_MS + 10)));
+    expect(ms.slice(-2)).toEqual([ROW_MS, ROW_MS + 10 + 20]);
   });
 
   test('is left out if the functions take over half a round trip', async () => {
@@ -600,7 +603,7 @@ describe('a transaction that waits for its turn', () => {
 describe('an attempt that goes on without its turn', () => {
   test('does not put off the gap by its read', async () => {
     const row = times(1 + CLIENT_TURNS_BEFORE_GAP, add).map((work) => call(work));
-    expect((await together(...row, call(read, 500), add)).ms.at(-1)).toBe(180 + 50 + 20);
+    expect((await together(...row, call(read, 500), add)).ms.at(-1)).toBe(ROW_MS + 50 + 20);
   });
 
   test('does not start from the last commit', async () => {

@@ -87,6 +87,13 @@ describe('a request', () => {
     expect([await worker.take({ limit: 2 }), await worker.take({ limit: 2 })]).toEqual([[], [2]]);
   });
 
+  test('that fetches ahead gets more than one step of the main reader', async () => {
+    await append(...upTo(4 * READ_STEP_LOGS).map(String));
+    const worker = await idleWorker();
+    const ahead = 3 * READ_STEP_LOGS;
+    expect((await worker.take({ ahead })).length).toBeGreaterThan(2 * READ_STEP_LOGS);
+  });
+
   test('of a later epoch than the leader’s is refused', async () => {
     const worker = await workerWith('a');
     const ticket = worker.ticket ?? fail();
