@@ -29,7 +29,7 @@ const PAIRS_A_NODE_HEAP = 160_000;
 const HEAP_FIT_MS = 1000;
 
 /**
- * Adapts V8's heap to the load of a node, and avoids a crash of V8. Call it once, in a process that runs little
+ * Adapts V8's heap to the load of a node, and avoids a crash of V8. Call it in a process that runs little
  * else. Sets no flags on an unknown version of Node.js, or with MOKKA_V8_FLAGS=off.
  */
 export function tuneForLoad(): void {
