@@ -1,5 +1,6 @@
 import { PacketType } from '../../src/mokka/messages/ElectionPacket';
-import type { LogMessage, ForwardedPush, Refusal } from '../../src/mokka/messages/LogMessage';
+import type { LogMessage } from '../../src/mokka/messages/LogMessage';
+import type { ForwardedPush, Refusal } from '../../src/mokka/messages/shapes';
 import { encodeLogMessage } from '../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../src/transport/hello';
 import { buildEntry, ENTRY_NUMBER_MAX, EntryKind, type Entry } from '../../src/entry/Entry';

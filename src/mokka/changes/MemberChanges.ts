@@ -1,7 +1,7 @@
 import type { MemberChange } from '../../api';
 import { MEMBER_CHANGES_WAITING_MAX } from '../../limits/election';
 import type { MemberRegister } from '../../storage/MemberRegister';
-import type { ChangeRefusal } from '../messages/LogMessage';
+import type { ChangeRefusal } from '../messages/shapes';
 import type { Members, NextMembers, SavedRegisters } from '../members/Members';
 import type { Election } from '../election/Election';
 import type { ElectionTiming } from '../election/ElectionNode';

@@ -9,7 +9,7 @@ import type { MemberChange } from '../../api';
 import { isDemoKey } from '../../config/members/demoCluster';
 import { shareAKey } from '../../config/members/keyPair';
 import { votes, quorumOf, type NextMembers } from '../members/Members';
-import type { ChangeRefusal } from '../messages/LogMessage';
+import type { ChangeRefusal } from '../messages/shapes';
 
 /** A learner that lacks at most this many entries becomes a voter. A leader sends them within a few ms. */
 const LEARNER_BEHIND_MAX = 1000;

@@ -4,7 +4,7 @@ import { keyTextOf } from '../../entry/payload';
 import { KEPT_RECORDS_MAX } from '../../limits/erasure';
 import { checkErasable, isReserved, RESERVED_PREFIX } from '../../shared/consumers/records';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { isEntryNumber } from '../messages/LogMessage';
+import { isEntryNumber } from '../messages/shapes';
 import type { PairIndex } from '../pairs/PairIndex';
 import { wrongArgument } from '../pushes/checkPush';
 import { checkObject } from '../requests/checkRead';

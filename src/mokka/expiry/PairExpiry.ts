@@ -2,7 +2,7 @@ import type { RenewalResult } from '../../api';
 import { keyTextOf } from '../../entry/payload';
 import { FLUSH_EXPIRIES_MAX } from '../../limits/log';
 import type { Clock, LogLimits } from '../context';
-import type { RenewedPair } from '../messages/LogMessage';
+import type { RenewedPair } from '../messages/shapes';
 import type { CommittedPairs } from '../pairs/CommittedPairs';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
 import { isRenewable, type PairTtl } from '../pairs/PairIndex';

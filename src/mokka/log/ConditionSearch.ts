@@ -1,5 +1,5 @@
 import { KEY_STEPS_A_TURN } from '../../limits/reads';
-import type { KeyCondition, Unmet } from '../messages/LogMessage';
+import type { KeyCondition, Unmet } from '../messages/shapes';
 import type { LocalLog } from './LocalLog';
 
 /** The state that conditions are checked against. */

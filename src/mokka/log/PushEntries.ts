@@ -4,7 +4,7 @@ import { type PushId, isName } from '../../entry/payload';
 import type { LogPoint, PushedEntry } from '../../entry/LogPoint';
 import type { Receipts } from '../../entry/Receipts';
 import type { LogStore } from '../../storage/LogStore';
-import type { PushedTransaction } from '../messages/LogMessage';
+import type { PushedTransaction } from '../messages/shapes';
 import type { RememberedPushes } from './RememberedPushes';
 
 /** Receipts of trimmed entries in one message, 66 bytes each. All remembered receipts are 32 messages. */

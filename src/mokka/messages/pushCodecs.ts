@@ -22,7 +22,7 @@ import {
   type RefusedAnswer,
   type Refusal,
   REFUSALS,
-} from './LogMessage';
+} from './shapes';
 import { addRows, answerRows, pushRows, rows, toRows, type Rows } from './transactionRows';
 
 const serials = z.custom<number[]>((value) => Array.isArray(value) && value.every(isWholeNumber));

@@ -4,7 +4,7 @@
 import { ENTRY_NUMBER_MAX } from '../../entry/Entry';
 import { payloadPairWrite } from '../../entry/payload';
 import { ProtocolError } from '../../shared/errors';
-import type { ForwardedPush } from './LogMessage';
+import type { ForwardedPush } from './shapes';
 
 /**
  * A push is appended only if its condition holds. The kinds are named as the options of `push`. A log number

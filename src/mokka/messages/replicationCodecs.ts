@@ -18,7 +18,7 @@ import { Receipts } from '../../entry/Receipts';
 import { ProtocolError } from '../../shared/errors';
 import { APPEND_ENTRIES_MAX } from '../../limits/replication';
 import type { Space } from '../../storage/LogStore';
-import type { AppendedMessage, AppendMessage } from './LogMessage';
+import type { AppendedMessage, AppendMessage } from './shapes';
 
 const APPEND = 1;
 

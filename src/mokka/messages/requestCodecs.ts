@@ -9,12 +9,7 @@ import type { MemberChange } from '../../api';
 import { KEY_BYTES_MAX, RENEWED_PAIRS_MAX } from '../../shared/limits';
 import { MEMBERS_LISTED_MAX } from '../../limits/config';
 import { memberAddress } from '../../storage/MemberRegister';
-import {
-  type ChangeMembersMessage,
-  type ChangeRefusal,
-  type RenewedPair,
-  FILTER_HASH_BYTES,
-} from './LogMessage';
+import { type ChangeMembersMessage, type ChangeRefusal, type RenewedPair, FILTER_HASH_BYTES } from './shapes';
 import { decodeEntries, encodeEntries } from '../../entry/entryFrames';
 import { decodeOrder, encodeOrder } from '../../entry/order';
 import { READERS_MAX } from '../../limits/reads';

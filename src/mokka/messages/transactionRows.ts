@@ -14,7 +14,7 @@ import {
   type ForwardedPush,
   type KeyCondition,
   type PushAnswer,
-} from './LogMessage';
+} from './shapes';
 
 export type Rows = unknown[][];
 

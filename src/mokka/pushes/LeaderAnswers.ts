@@ -12,7 +12,7 @@ import {
   type PushAnswer,
   type RefusedAnswer,
   type AnswersMessage,
-} from '../messages/LogMessage';
+} from '../messages/shapes';
 import type { ReadableLog } from '../log/LocalLog';
 
 /** Says whether this node leads. */

@@ -17,7 +17,7 @@ import type { PushEntries } from '../log/PushEntries';
 import type { StoredFeature } from '../members/ClusterLevel';
 import type { FeatureLevels } from '../members/FeatureLevels';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
-import type { AnswersMessage } from '../messages/LogMessage';
+import type { AnswersMessage } from '../messages/shapes';
 import type { AddCounts } from './AddCounts';
 import type { AnsweredLogs } from './AnsweredLogs';
 import { formatSince } from './checkPush';

@@ -1,7 +1,7 @@
 import { SortedList } from '../../collections/SortedList';
 import { FORWARD_BYTES_MAX } from '../../limits/pushes';
 import { UNCOMMITTED_BYTES_MAX } from '../../limits/log';
-import type { ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/LogMessage';
+import type { ForwardInOrderMessage, ForwardMessage, ForwardedPush } from '../messages/shapes';
 import { encodeCondition } from '../messages/pushCondition';
 import type { LogLimits } from '../context';
 import type { PendingPush } from './PendingPushes';

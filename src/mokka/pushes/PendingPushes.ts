@@ -5,7 +5,7 @@ import { encodePayload, halvesOf, type PairWrite, type PushId, isName } from '..
 import { SortedList } from '../../collections/SortedList';
 import { PUSH_CHECK_MS, PUSH_DEADLINE_MS, UNANSWERED_PUSHES_MAX } from '../../limits/pushes';
 import type { StoredFeature } from '../members/ClusterLevel';
-import type { PushOrder } from '../messages/LogMessage';
+import type { PushOrder } from '../messages/shapes';
 import type { PushCondition } from '../messages/pushCondition';
 import { featureFor, type Proposal } from '../replication/Proposal';
 import type { PushSequence } from './PushSequence';

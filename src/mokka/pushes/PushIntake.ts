@@ -6,7 +6,7 @@ import { RecentMap } from '../../collections/RecentMap';
 import type { LogLimits } from '../context';
 import type { ReplicatedLog } from '../replication/ReplicatedLog';
 import { isFailedCondition, type Proposal } from '../replication/Proposal';
-import type { ForwardedPush, OfCall, PushOrder } from '../messages/LogMessage';
+import type { ForwardedPush, OfCall, PushOrder } from '../messages/shapes';
 import { decodeCondition } from '../messages/pushCondition';
 import { payloadsOf } from '../log/PushEntries';
 import type { LeaderAnswers } from './LeaderAnswers';

@@ -1,5 +1,5 @@
 import { Deque } from '../../collections/Deque';
-import type { PushOrder } from '../messages/LogMessage';
+import type { PushOrder } from '../messages/shapes';
 
 /** The fields of a PendingPush that its sequence uses. */
 interface SequencedPush {

@@ -1,6 +1,6 @@
 import type { RequestError } from '../../shared/requestErrors';
 import type { PushedEntry } from '../../entry/LogPoint';
-import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/LogMessage';
+import type { AnswersMessage, PushAnswer, RefusedAnswer } from '../messages/shapes';
 import type { OutgoingPushes } from './OutgoingPushes';
 import type { PendingPush, PendingPushes, UnansweredPushes } from './PendingPushes';
 import { conditionError, forgottenPush, refusalError, storeFull } from './pushErrors';

@@ -4,7 +4,7 @@ import { isTtl, TTL_MS_MIN } from '../../shared/limits';
 import { SESSION } from '../../entry/payload';
 import { IDENTITY_BYTES } from '../../entry/LogPoint';
 import { badArgument, RequestError } from '../../shared/requestErrors';
-import { isEntryNumber } from '../messages/LogMessage';
+import { isEntryNumber } from '../messages/shapes';
 
 /** Those after the first row are for puts, deletes and transactions. */
 const PUSH_OPTIONS: ReadonlySet<string> = new Set([

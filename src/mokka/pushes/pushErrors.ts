@@ -6,7 +6,7 @@ import {
 } from '../../shared/requestErrors';
 import { MiB } from '../../limits/bytes';
 import { PAIR_BYTES_MAX, PAIRS_MAX, RECORDS_MAX } from '../../limits/pairs';
-import type { RefusedAnswer } from '../messages/LogMessage';
+import type { RefusedAnswer } from '../messages/shapes';
 import type { PairCondition } from '../messages/pushCondition';
 import type { PushContent } from './PendingPushes';
 import { conditionUnmet } from './transactions';

@@ -14,7 +14,7 @@ import {
   type ForwardedPush,
   type KeyCondition,
   type PushedTransaction,
-} from '../messages/LogMessage';
+} from '../messages/shapes';
 import { wrongArgument, checkPush } from './checkPush';
 
 /** A transaction at the node of its caller. */

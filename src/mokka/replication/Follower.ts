@@ -7,7 +7,8 @@ import type { LogPoint } from '../../entry/LogPoint';
 import { Receipts } from '../../entry/Receipts';
 import { wholeLength } from '../../entry/run';
 import type { LogStore, Room, Space } from '../../storage/LogStore';
-import type { AppendMessage, LeaderMessage, MessageOf } from '../messages/LogMessage';
+import type { LeaderMessage, MessageOf } from '../messages/LogMessage';
+import type { AppendMessage } from '../messages/shapes';
 import type { Outbox } from '../context';
 import type { LocalLog } from '../log/LocalLog';
 

@@ -3,7 +3,7 @@ import { FLUSH_BYTES_MAX } from '../../limits/log';
 import { ENTRY_BYTES_MIN, isPlainLog, type Entry } from '../../entry/Entry';
 import { encodeExpiry, payloadPairWrite, type PushId } from '../../entry/payload';
 import type { LogStore } from '../../storage/LogStore';
-import type { AppendedMessage } from '../messages/LogMessage';
+import type { AppendedMessage } from '../messages/shapes';
 import type { Outbox, Clock } from '../context';
 import { PairExpiry, type ExpiryClocks } from '../expiry/PairExpiry';
 import type { LocalLog } from '../log/LocalLog';

@@ -2,7 +2,7 @@ import { keyTextOf } from '../../entry/payload';
 import { invariant } from '../../shared/errors';
 import { ConditionSearch, type CheckedState } from '../log/ConditionSearch';
 import type { LocalLog } from '../log/LocalLog';
-import type { PushedTransaction } from '../messages/LogMessage';
+import type { PushedTransaction } from '../messages/shapes';
 import type { LeaderPairs } from '../pairs/LeaderPairs';
 import type { LastLogs } from './LastLogs';
 import type { FailedCondition } from './Proposal';

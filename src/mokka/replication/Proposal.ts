@@ -2,7 +2,7 @@
 import { isPlainAt, payloadPairWrite, payloadTtlMs, type PairWrite, type PushId } from '../../entry/payload';
 import type { PushedEntry } from '../../entry/LogPoint';
 import { EXPIRY, PAIRS, TRANSACTIONS, type StoredFeature } from '../members/ClusterLevel';
-import type { PushedTransaction, Refusal, Unmet } from '../messages/LogMessage';
+import type { PushedTransaction, Refusal, Unmet } from '../messages/shapes';
 import type { PushCondition } from '../messages/pushCondition';
 
 /** A push that is to become an entry. */

@@ -3,7 +3,7 @@
  * and is part of the protocol. A false match only makes the leader send entries sooner than needed.
  */
 import { KEY_AT, keyEnd, type Entry } from '../../entry/Entry';
-import { FILTER_HASH_BYTES } from '../messages/LogMessage';
+import { FILTER_HASH_BYTES } from '../messages/shapes';
 import type { KeyFilter } from './keyFilter';
 
 const FNV_OFFSET = 0x811c9dc5 | 0;

@@ -1,5 +1,6 @@
 import { clusterNameOf } from '../../../src/config/members/clusterFingerprint';
-import type { AppendMessage, LogMessage } from '../../../src/mokka/messages/LogMessage';
+import type { LogMessage } from '../../../src/mokka/messages/LogMessage';
+import type { AppendMessage } from '../../../src/mokka/messages/shapes';
 import { encodeLogMessage } from '../../../src/mokka/messages/codec';
 import { buildEntry, ENTRY_NUMBER_MAX, entryHash, type Entry } from '../../../src/entry/Entry';
 import { encodePayload } from '../../../src/entry/payload';

@@ -1,5 +1,5 @@
 import { ConditionSearch } from '../../../src/mokka/log/ConditionSearch';
-import type { PushedTransaction } from '../../../src/mokka/messages/LogMessage';
+import type { PushedTransaction } from '../../../src/mokka/messages/shapes';
 import type { Plant } from '../simulator/Plant';
 import { localLogOf, plantInLeaders } from './inside';
 

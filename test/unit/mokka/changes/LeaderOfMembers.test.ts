@@ -1,5 +1,5 @@
 import { leaderOfMembers, type LeaderOfMembersParts } from '../../../../src/mokka/changes/MemberChanges';
-import type { ChangeRefusal } from '../../../../src/mokka/messages/LogMessage';
+import type { ChangeRefusal } from '../../../../src/mokka/messages/shapes';
 
 const VOTERS = ['a', 'b', 'c'];
 

@@ -2,7 +2,7 @@ import type { MemberChange } from '../../../../src/api';
 import { MEMBER_CHANGES_WAITING_MAX } from '../../../../src/limits/election';
 import { MemberChanges, type ChangingLeader } from '../../../../src/mokka/changes/MemberChanges';
 import { Members } from '../../../../src/mokka/members/Members';
-import type { ChangeRefusal } from '../../../../src/mokka/messages/LogMessage';
+import type { ChangeRefusal } from '../../../../src/mokka/messages/shapes';
 import type { RegisteredMember } from '../../../../src/storage/MemberRegister';
 import { MemoryLogStore } from '../../../../src/storage/MemoryLogStore';
 

@@ -1,6 +1,7 @@
 import { FORWARD_PUSHES_MAX } from '../../../../src/limits/pushes';
 import { LeaderAnswers } from '../../../../src/mokka/pushes/LeaderAnswers';
-import { type LogMessage, committedPush } from '../../../../src/mokka/messages/LogMessage';
+import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import { committedPush } from '../../../../src/mokka/messages/shapes';
 import { buildEntry, type Entry } from '../../../../src/entry/Entry';
 import { encodePayload } from '../../../../src/entry/payload';
 import { contextWith } from '../contextWith';

@@ -1,4 +1,5 @@
-import type { Refusal, ForwardMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import type { Refusal, ForwardMessage } from '../../../../src/mokka/messages/shapes';
 import {
   FORWARD_BYTES_IN_FLIGHT_MAX,
   FORWARD_BYTES_MAX,

@@ -4,7 +4,7 @@ import { LOG_LIMITS } from '../../../../src/mokka/context';
 import { PushIntake } from '../../../../src/mokka/pushes/PushIntake';
 import type { Proposal } from '../../../../src/mokka/replication/Proposal';
 import { encodePayload, payloadId } from '../../../../src/entry/payload';
-import type { ForwardedPush, Refusal } from '../../../../src/mokka/messages/LogMessage';
+import type { ForwardedPush, Refusal } from '../../../../src/mokka/messages/shapes';
 import { entryOf } from './follower';
 
 const SESSION = '00000000000000aa';

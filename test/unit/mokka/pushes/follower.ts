@@ -5,7 +5,8 @@ import { GENESIS } from '../../../../src/entry/LogPoint';
 import { FORWARDS_IN_FLIGHT_MAX } from '../../../../src/limits/pushes';
 import { PUSH_BYTES_OWN } from '../../../../src/mokka/pushes/WaitingCallers';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import type { LogMessage, RefusedAnswer } from '../../../../src/mokka/messages/LogMessage';
+import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import type { RefusedAnswer } from '../../../../src/mokka/messages/shapes';
 import { LogApi, type LogApiParts, type PushLog } from '../../../../src/mokka/pushes/LogApi';
 
 export const SESSION = '00000000000000aa';

@@ -1,6 +1,6 @@
 import { RequestError } from '../../../../src/shared/requestErrors';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import type { RefusedAnswer } from '../../../../src/mokka/messages/LogMessage';
+import type { RefusedAnswer } from '../../../../src/mokka/messages/shapes';
 import type { LogApi } from '../../../../src/mokka/pushes/LogApi';
 import { NewPushes } from '../../../../src/mokka/pushes/NewPushes';
 import { follower, IDENTITY, refuseCall, SESSION } from './follower';

@@ -1,7 +1,7 @@
 import type { PushApi } from '../../../../src/api';
 import { PUSH_RETRY_MS, UNANSWERED_PUSHES_MAX } from '../../../../src/limits/pushes';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import { committedPush, type OfCall, type Refusal } from '../../../../src/mokka/messages/LogMessage';
+import { committedPush, type OfCall, type Refusal } from '../../../../src/mokka/messages/shapes';
 import { UnansweredPushes } from '../../../../src/mokka/pushes/PendingPushes';
 import { COMMITTED, entryOf, follower, IDENTITY, refuseCall, SESSION } from './follower';
 

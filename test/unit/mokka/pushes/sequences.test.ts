@@ -5,7 +5,7 @@ import { PUSH_RETRY_MS, SEQUENCES_MAX } from '../../../../src/limits/pushes';
 import { PUSH_BYTES_OWN } from '../../../../src/mokka/pushes/WaitingCallers';
 import { PUSH_DEFERRED_RETRY_MS } from '../../../../src/mokka/pushes/LogApi';
 import { LOG_LIMITS } from '../../../../src/mokka/context';
-import type { Refusal } from '../../../../src/mokka/messages/LogMessage';
+import type { Refusal } from '../../../../src/mokka/messages/shapes';
 import { SequencePositions } from '../../../../src/mokka/pushes/PushIntake';
 import { COMMITTED, follower, IDENTITY, refuseCall } from './follower';
 

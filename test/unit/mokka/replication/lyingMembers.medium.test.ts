@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { ProtocolError } from '../../../../src/shared/errors';
 import { DIVERGENCE_PROBE_MS, PROCESS_MET_MS_MIN } from '../../../../src/mokka/replication/Progress';
-import type { AppendedMessage, AppendMessage, LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import type { LogMessage } from '../../../../src/mokka/messages/LogMessage';
+import type { AppendedMessage, AppendMessage } from '../../../../src/mokka/messages/shapes';
 import { decodeLogMessage, encodeLogMessage } from '../../../../src/mokka/messages/codec';
 import { PROTOCOL_VERSION } from '../../../../src/transport/hello';
 import { buildEntry, entryHash, type Entry } from '../../../../src/entry/Entry';
