@@ -1,7 +1,7 @@
 import { peersOf, versionsRow } from '../measures/clients';
 import type { ConsumersRow } from '../options';
 import type { Run } from '../Run';
-import { QUEUES } from '../systems/installedPeers';
+import { QUEUES } from '../systems/queues';
 import { ourSystem } from '../systems/mokka';
 import type { System } from '../systems/System';
 import { withJobProgram, type JobRun } from './JobProcess';
@@ -33,7 +33,8 @@ export async function measureConsumers(run: Run): Promise<void> {
   const hasPeer = rows.includes('backlog') || rows.includes('batches') || rows.includes('latency');
   const systems = [
     ourSystem(),
-    ...(hasPeer ? ['nats', 'nats-sync', ...QUEUES].flatMap((name) => peersOf(run, name)) : []),
+    ...(hasPeer ? ['nats', 'nats-sync'].flatMap((name) => peersOf(run, name)) : []),
+    ...(hasPeer ? peersOf(run, undefined, QUEUES) : []),
   ];
   const jobRun = withJobProgram(run);
   for (const system of systems) run.report(versionsRow(system));

@@ -2,7 +2,7 @@
 import { peakMemoryOf } from '../cluster/resources';
 import { rounded } from '../report/percentiles';
 import { rateOf } from '../report/timing';
-import { QUEUES } from '../systems/installedPeers';
+import { isQueue } from '../systems/queues';
 import type { System } from '../systems/System';
 import { compareSides, type Side } from './compareSides';
 import { HANDLER_MS, type Backlog, type Job } from './Job';
@@ -26,10 +26,10 @@ export async function measureBacklog(
   const backlog = backlogOf(run.options.consumersEvents);
   const sources: Source[] = [];
   // With a sync for each message, JetStream would need minutes to store the backlog.
-  for (const system of systems.filter(({ name }) => name !== 'nats-sync' && !QUEUES.includes(name)))
+  for (const system of systems.filter((each) => each.name !== 'nats-sync' && !isQueue(each)))
     sources.push(await startSource(run, backlog, system));
   const sides = sources.map((source) => timedSide(run, source.system, source, { kind, ...backlog }));
-  const queues = systems.filter(({ name }) => kind === 'backlog' && QUEUES.includes(name));
+  const queues = kind === 'backlog' ? systems.filter(isQueue) : [];
   await compareSides(run, kind, 'rate', [...sides, ...queues.map((queue) => queueSide(run, queue))]);
   for (const source of sources) await source.end();
 }

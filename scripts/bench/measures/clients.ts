@@ -3,7 +3,7 @@ import { ClientProcess } from '../clients/ClientProcess';
 import { addLoad, levelLength } from '../load/fill';
 import { medianRows, ratioRows, type RoundLevel } from '../report/comparison';
 import type { Row, Run } from '../Run';
-import { installedPeers } from '../systems/installedPeers';
+import { installedPeers, type Peer } from '../systems/installedPeers';
 import { ourSystem } from '../systems/mokka';
 import { inTurns, PEER_SIZE, type System } from '../systems/System';
 import { measureApplications } from './applications';
@@ -32,12 +32,16 @@ async function compareInflight(run: Run, systems: readonly System[]): Promise<vo
 }
 
 /** The installed peers: all, or the one with this name. */
-export function peersOf({ options, directory, progress }: Run, only?: string): System[] {
+export function peersOf(
+  { options, directory, progress }: Run,
+  only?: string,
+  among?: readonly Peer[],
+): System[] {
   if (options.size !== PEER_SIZE) {
     progress.note(`peers are skipped: they have ${PEER_SIZE} servers, and --size is ${options.size}`);
     return [];
   }
-  const { peers, notes } = installedPeers(options.peersDirectory, directory, only);
+  const { peers, notes } = installedPeers(options.peersDirectory, directory, only, among);
   for (const note of notes) progress.note(note);
   return peers;
 }

@@ -6,11 +6,10 @@ import type { Run } from '../Run';
 import { startEtcd } from './etcd';
 import { hasSyncInterval, startNats } from './nats';
 import { startPostgres, whyNotPostgresIn } from './postgres';
-import { startGraphile, startRedis } from './queues';
 import { MAJORITY_SYNCED, type Servers, type System } from './System';
 
 /** A peer's requirements, and how it is started. */
-interface Peer extends Pick<System, 'name' | 'acknowledges'> {
+export interface Peer extends Pick<System, 'name' | 'acknowledges'> {
   readonly program: string;
   readonly debianPackage: string;
   readonly npmPackages: readonly string[];
@@ -57,27 +56,7 @@ const PEERS: readonly Peer[] = [
     whyNot: (_, directory) => whyNotPostgresIn(directory),
     start: startPostgres,
   },
-  {
-    name: 'bullmq',
-    acknowledges: 'synced by one server',
-    program: 'redis-server',
-    debianPackage: 'redis-server',
-    npmPackages: ['bullmq', 'ioredis'],
-    start: startRedis,
-  },
-  {
-    name: 'graphile-worker',
-    acknowledges: 'synced by one server',
-    program: 'postgres',
-    debianPackage: 'postgresql',
-    npmPackages: ['graphile-worker'],
-    whyNot: (_, directory) => whyNotPostgresIn(directory),
-    start: startGraphile,
-  },
 ];
-
-/** The peers that only stand beside consumers. They are looked for only by their names. */
-export const QUEUES: readonly string[] = ['bullmq', 'graphile-worker'];
 
 /**
  * The peers whose server and npm client are installed, and one line for each other peer that says what to do.
@@ -89,12 +68,11 @@ export function installedPeers(
   peersDirectory: string,
   directory: string,
   only?: string,
+  among = PEERS,
 ): { peers: System[]; notes: string[] } {
   const peers: System[] = [];
   const notes: string[] = [];
-  for (const peer of PEERS.filter(({ name }) =>
-    only === undefined ? !QUEUES.includes(name) : name === only,
-  )) {
+  for (const peer of among.filter(({ name }) => name === (only ?? name))) {
     const found = findPeer(peer, peersDirectory, directory);
     if (typeof found === 'string') notes.push(`${peer.name} is skipped: ${found}`);
     else peers.push(found);

@@ -7,10 +7,36 @@ import { freePorts } from '../cluster/freePorts';
 import { ServerProcess } from '../peers/ServerProcess';
 import type { Run } from '../Run';
 import { until } from '../until';
+import type { Peer } from './installedPeers';
+import { whyNotPostgresIn } from './postgres';
 import { SinglePostgres } from './SinglePostgres';
-import type { Servers } from './System';
+import type { Servers, System } from './System';
 
-export async function startRedis({ life, directory, options }: Run, server: string): Promise<Servers> {
+export const QUEUES: readonly Peer[] = [
+  {
+    name: 'bullmq',
+    acknowledges: 'synced by one server',
+    program: 'redis-server',
+    debianPackage: 'redis-server',
+    npmPackages: ['bullmq', 'ioredis'],
+    start: startRedis,
+  },
+  {
+    name: 'graphile-worker',
+    acknowledges: 'synced by one server',
+    program: 'postgres',
+    debianPackage: 'postgresql',
+    npmPackages: ['graphile-worker'],
+    whyNot: (_, directory) => whyNotPostgresIn(directory),
+    start: startGraphile,
+  },
+];
+
+export function isQueue({ name }: System): boolean {
+  return QUEUES.some((queue) => queue.name === name);
+}
+
+async function startRedis({ life, directory, options }: Run, server: string): Promise<Servers> {
   const cwd = life.temporaryDirectory(directory);
   const [port = 0] = await freePorts(1);
   const syncing = ['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''];
@@ -26,7 +52,7 @@ export async function startRedis({ life, directory, options }: Run, server: stri
   return { target, role: 'leader', end: () => redis.end().then(() => life.remove(cwd)) };
 }
 
-export async function startGraphile({ life, directory, options }: Run, server: string): Promise<Servers> {
+async function startGraphile({ life, directory, options }: Run, server: string): Promise<Servers> {
   const data = life.temporaryDirectory(directory);
   const [port = 0] = await freePorts(1);
   const postgres = new SinglePostgres(server, data, port, life);
