@@ -74,9 +74,9 @@ describe('errors', () => {
     const texts = ['shared/errors.ts', 'shared/requestErrors.ts'].map((name) =>
       readFileSync(join(REPOSITORY, 'src', name), 'utf8'),
     );
-    const written = texts.join().matchAll(/'([A-Z]+(?:_[A-Z]+)*)'/g);
+    const written = texts.join().matchAll(/(?<=')[A-Z]+(?:_[A-Z]+)*(?=')|(?<=^ {2})[A-Z_]+(?=: \d)/gm);
     const known = [...statuses.keys(), 'PROTOCOL', 'MALFORMED_ENTRY'];
-    expect([...new Set([...written].map(([, code]) => code))].sort()).toEqual(known.sort());
+    expect([...new Set([...written].map(([code]) => code))].sort()).toEqual(known.sort());
   });
 });
 
