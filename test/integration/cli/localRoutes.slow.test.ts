@@ -55,9 +55,9 @@ test.each(Object.values(OWNER_PATHS))('%s is not served on a port, even with a t
   expect(await (await remote.fetch(path)).json()).toMatchObject({ code: 'BAD_COMMAND' });
 });
 
-test('a server without tokens refuses to listen on a port', () => {
+test('a server without tokens refuses to listen on a port', async () => {
   const server = ownerServer(local.mokka.served, null, () => undefined);
-  expect(() => server.listen('127.0.0.1', 0)).toThrow('must not listen');
+  await expect(server.listen('127.0.0.1', 0)).rejects.toThrow('must not listen');
 });
 
 test.each(['.', '..'])('the key %s has its last log and its history, locally and with --url', async (key) => {
