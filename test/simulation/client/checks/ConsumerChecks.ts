@@ -105,16 +105,18 @@ export class ConsumerChecks {
 
   /** The key of a record that should be deleted: one of an old generation, or the wait of a done event. */
   get leftover(): string | undefined {
-    const { present, world } = this;
+    const { present } = this;
     const { all } = eventKeysOf(NAME, present.control?.generation ?? '');
     const isLeft = (key: string): boolean => {
       const event = present.events.get(present.waits.get(key)?.index ?? 0);
       return !key.startsWith(all) || (event !== undefined && !isOpen(event) && !event.sequence.isStopped);
     };
-    return world.logs
-      .pairsAt(this.checkedTo)
-      .keys()
-      .find((key) => key.startsWith(EVENTS_PREFIX) && isLeft(key));
+    return this.eventRecords.find(isLeft);
+  }
+
+  /** The keys of the records of waiting and dead events. */
+  get eventRecords(): string[] {
+    return [...this.world.logs.pairsAt(this.checkedTo).keys()].filter((key) => key.startsWith(EVENTS_PREFIX));
   }
 
   get hasStoppedKeys(): boolean {

@@ -93,7 +93,10 @@ export class Operator {
   private async unblock(): Promise<void> {
     const { plan, dead, waits } = this.checks;
     if (waits.pause !== null) await this.resume();
-    if (dead.length >= plan.room) await this.skipDead(dead);
+    // Waiting records take room too, also that of an event which is about to die.
+    const isFull =
+      dead.length >= plan.room || (dead.length > 0 && this.checks.eventRecords.length > plan.room);
+    if (isFull) await this.skipDead(dead);
     await this.skipHopeless();
   }
 
