@@ -7,7 +7,8 @@ import { NEEDED_AGE_MS_MAX } from '../limits/consumers';
 import type { GuardedNode, TrimGuard } from '../mokka/requests/KeptLogs';
 import { noSuchLog } from '../mokka/requests/TrimRequests';
 import { BackgroundRead, nullIfRefused } from './records/BackgroundRead';
-import { firstNeededOf, nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
+import { firstNeededOf } from './firstNeededOf';
+import { nameConsumers, readPassed, readPassedInTime } from './passedConsumers';
 import { readConsumers } from './records/readConsumers';
 import { RecentNeeded } from './RecentNeeded';
 

@@ -11,7 +11,7 @@ import { workingCount } from '../shared/consumers/workerPairs';
 import { waitAtMost } from '../system/waitAtMost';
 import { BackgroundRead, nullIfRefused } from './records/BackgroundRead';
 import { ConsumerGuard } from './ConsumerGuard';
-import { firstNeededOf } from './passedConsumers';
+import { firstNeededOf } from './firstNeededOf';
 import { hasAge } from './status/hasAge';
 import type { WorkerLoad } from './leader/ConsumerWork';
 import { problemsOf, type SavedTrouble } from './status/problemsOf';

@@ -108,10 +108,10 @@ test('backup copies the cluster of MOKKA_URL, but with --node, --all or --unconf
   ]);
 });
 
-test('kv get loads neither the schemas nor the consumers of the client, which would double its time', async () => {
+test('kv get loads neither the schemas nor the code that runs consumers, which would double its time', async () => {
   const spy = join(temporaryFolder(), 'spy.cjs');
   writeFileSync(spy, "process.on('exit', () => console.error(Object.keys(require.cache).join('\\n')));");
   const { stderr } = await run(['kv', 'get', 'none'], {}, ['--require', spy]);
   expect(stderr).toContain('LogClient');
-  expect(stderr).not.toMatch(/node_modules.zod|client.consumers/);
+  expect(stderr).not.toMatch(/node_modules.zod|client.consumers|consumers.backlog/);
 });
