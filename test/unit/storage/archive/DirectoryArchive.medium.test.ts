@@ -248,12 +248,13 @@ describe('an archive that a node knows', () => {
       Promise.resolve(existsSync(join(other, 'archive.json')) || undefined),
     );
     expect(readdirSync(archive).sort()).toEqual([`cluster-${IDENTITY}`, mark]);
+    by.close();
     archive = join(home, 'next');
     writeFileSync(file, 'more');
     const next = opened();
     await taken(next);
     expect([next.problem, markOf() === '']).toEqual([null, false]);
-    for (const each of [by, sharing, next]) each.close();
+    for (const each of [sharing, next]) each.close();
   });
 });
 

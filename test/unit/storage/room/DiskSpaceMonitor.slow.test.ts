@@ -85,6 +85,18 @@ test('the reserve is made only after the node has run for some time', async () =
   monitor.stop();
 });
 
+test('a growing reserve pauses so briefly after each step that 64 MiB take seconds', async () => {
+  const monitor = DiskSpaceMonitor.start(directory, new FakeStore(3 * MiB));
+  const clock = jest.spyOn(performance, 'now').mockReturnValue(performance.now() + RESERVE_AFTER_MS);
+  const timers = jest.spyOn(globalThis, 'setTimeout');
+  while (timers.mock.calls.length < 3) await new Promise(setImmediate);
+  const pauses = timers.mock.calls.map(([, ms]) => ms);
+  monitor.stop();
+  for (const spy of [clock, timers]) spy.mockRestore();
+  expect(statSync(path).size).toBe(3 * MiB);
+  expect(64 * Math.max(...pauses.map(Number))).toBeLessThan(10_000);
+});
+
 test('a start on a disk with room keeps the reserve', () => {
   writeFileSync(path, Buffer.alloc(MiB));
   releaseReserveIfFull(directory);
