@@ -25,7 +25,7 @@ export const pairWriteRoutes: readonly Route[] = [
     serve: (exchange, context) => {
       const key = pairKeyIn(exchange);
       requireJson(exchange, '{"value":"…"}');
-      const needsPair = tagsOf(exchange.incoming.headers['if-match']).includes('*');
+      const needsPair = requiresPair(exchange.incoming.headers['if-match']);
       const logIn = (body: string) => ({ key, ...parseBody(body, putSchema), kv: 'put' as const });
       return appendOne(exchange, context, logIn, needsPair);
     },
@@ -48,3 +48,14 @@ export const pairWriteRoutes: readonly Route[] = [
     },
   },
 ];
+
+/** An empty If-Match, as from an unset variable, must not let a put through. @throws RequestError */
+function requiresPair(ifMatch: string | undefined): boolean {
+  if (ifMatch === undefined) return false;
+  if (tagsOf(ifMatch).includes('*')) return true;
+  throw badArgument({
+    cause: 'the header If-Match is empty',
+    outcome: 'nothing was stored',
+    advice: 'send If-Match: *, or leave it out',
+  });
+}

@@ -1,4 +1,5 @@
 import { pairPageSchema, pairSchema } from '../../../../src/http/contract/schemas';
+import { PUSH_HEADERS } from '../../../../src/http/requests/pushHeaders';
 import { ENTRY_NUMBER_MAX } from '../../../../src/entry/Entry';
 import { servedNode, type ServedNode } from '../../../support/embedded/servedNode';
 import { TestServer } from '../../../support/fakes/FakeHttpNode';
@@ -87,6 +88,15 @@ describe('a node with pairs', () => {
     expect(await put({ 'mokka-if-index': '0' })).toMatchObject([412, { code: 'BAD_ARGUMENT' }]);
     expect((await send('/v1/kv/match'))[0]).toBe(404);
   });
+
+  test.each(['if-match', 'if-none-match', ...PUSH_HEADERS])(
+    'a put with an empty %s is refused, and stores nothing',
+    async (name) => {
+      const answer = await send('/v1/kv/empty', { ...PUT, headers: { [name]: '' } });
+      expect(answer).toMatchObject([400, { code: 'BAD_ARGUMENT' }]);
+      expect((await send('/v1/kv/empty'))[0]).toBe(404);
+    },
+  );
 
   test('concurrent puts with If-Match: * all get 201, and no Mokka-If-Index matches every pair', async () => {
     await send('/v1/kv/busy', PUT);
