@@ -20,6 +20,8 @@ interface EraseWords {
 interface EraseResult extends KeyOptions, Erased {
   /** Set if the keys had no log that is neither trimmed nor erased, as after a typing error. */
   readonly matchesNoLog?: true;
+  /** Set if some of the keys had pairs, whose values stay. */
+  readonly keepsPairs?: true;
 }
 
 export const erase: Command<EraseWords, EraseResult> = {
@@ -35,13 +37,20 @@ export const erase: Command<EraseWords, EraseResult> = {
     const { index: to } = await node.transactions.check({ conditions: [] });
     if (!yes) throw await eraseQuestion(node, keys, to);
     const { done } = await logsOf(node, keys, to).next();
+    const keepsPairs = (await pairIndexes(node, keys, false)).length > 0;
     const erased = await untilErased(() => node.erasures.erase({ ...keys, to }));
-    return { ...keys, ...erased, ...(done === true && { matchesNoLog: true }) };
+    return {
+      ...keys,
+      ...erased,
+      ...(done === true && { matchesNoLog: true }),
+      ...(keepsPairs && { keepsPairs }),
+    };
   },
   render: (result) => `the values of ${subjectOf(result)} are erased, up to log ${result.to}`,
   caveats: (result) => [
     ...result.notDone.map(describeErasing),
     ...noLogNote(result),
+    ...keptPairsNote(result),
     ...oneKeyNote(result.key),
   ],
   status: ({ notDone }) => (notDone.length > 0 ? INCOMPLETE_STATUS : 0),
@@ -79,6 +88,13 @@ function noLogNote(result: EraseResult): string[] {
   return result.matchesNoLog
     ? [`${subjectOf(result)} had no log, except perhaps erased or trimmed ones: check its spelling`]
     : [];
+}
+
+function keptPairsNote({ keepsPairs, key, keyPrefix = '' }: EraseResult): string[] {
+  if (keepsPairs !== true) return [];
+  return isReserved(key ?? keyPrefix)
+    ? ['waiting and dead events keep their error texts: remove those with consumers skip, and erase again']
+    : ['the present pair keeps its value: remove it with kv delete, and erase again'];
 }
 
 /** A user who has forgotten --prefix would believe that a person is erased. */

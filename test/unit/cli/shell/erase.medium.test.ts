@@ -100,6 +100,16 @@ test('erase of a prefix that no log has says so', async () => {
   expect((await shell('erase', '--prefix', 'a/', '--yes')).stderr).toBeUndefined();
 });
 
+test.each([
+  ['a/1', ['a/1'], 'the present pair keeps its value'],
+  ['_mokka/events/x', ['--prefix', '_mokka/events/'], 'waiting and dead events keep their error texts'],
+])('erase that spares the pair of %s says so, until that is deleted', async (key, words, note) => {
+  await node.log.kv().put(key, 'secret');
+  expect((await shell('erase', ...words, '--yes')).stderr).toContain(note);
+  await node.log.kv().delete(key);
+  expect((await shell('erase', ...words, '--yes')).stderr).toBeUndefined();
+});
+
 test('erase takes the prefix of the error texts of release 0.8.0', async () => {
   const key = '_mokka/consumers/c#failing/1';
   await node.log.kv().put(key, 'secret');
