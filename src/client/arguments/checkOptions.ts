@@ -114,7 +114,8 @@ export function checkOptions(call: Call, options: unknown): void {
   const { own }: CallOptions = OPTIONS[call];
   if (typeof options !== 'object' || options === null) {
     if (meansNone(call, options)) return;
-    throw wrongType(`${call} takes an object with { ${own.join(', ')} }`, options);
+    const place = call === 'hold' || call === 'keepHolding' ? ' after the key and the value' : '';
+    throw wrongType(`${call} takes an object with { ${own.join(', ')} }${place}`, options);
   }
   if (Symbol.iterator in options) throw badArgument(`${call} takes an object of options, not a list`);
   if (typeof (options as { then?: unknown }).then === 'function')

@@ -103,17 +103,19 @@ export class HoldingLoop {
     }
   }
 
-  private report(error: unknown, { key }: HeldLock): void {
+  private report(error: unknown, { key, signal }: HeldLock): void {
     const { onError } = this.options;
     const next = this.stop.signal.aborted ? 'is stopping' : 'will hold again';
+    // The advice of a lost lock is what this loop does by itself.
+    const isLoss = error instanceof RequestError && error === signal.reason;
+    const text = isLoss ? error.parts.cause : describeCause(error);
     const failed = (thrown: unknown): void => {
       this.failure ??= { thrown };
       this.stop.abort(thrown);
     };
     try {
       if (onError != null) Promise.resolve(this.inContext(() => onError(error))).catch(failed);
-      else
-        console.warn(`mokka-cluster: keepHolding of ${JSON.stringify(key)} ${next}: ${describeCause(error)}`);
+      else console.warn(`mokka-cluster: keepHolding of ${JSON.stringify(key)} ${next}: ${text}`);
     } catch (thrown) {
       failed(thrown);
     }

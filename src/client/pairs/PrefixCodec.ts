@@ -75,7 +75,7 @@ export class PrefixCodec {
     if (entry.erased)
       throw new RequestError(
         'ERASED',
-        `the value of ${JSON.stringify(log.key)} in log ${index} is erased: treat the key as gone; events and follow can go on with from or onInvalid`,
+        `the value of ${JSON.stringify(log.key)} in log ${index} is erased: treat the key as gone; scan and follow can go on with from or onInvalid`,
       );
     const value = this.parse(log.key, log.value.value, advice, index);
     if (isPromise(value)) {

@@ -134,6 +134,7 @@ describe('keepHolding', () => {
       [[expect.stringContaining('not renewed')]],
       2,
     ]);
+    expect(warn.mock.lastCall?.[0]).not.toContain('hold it anew');
   });
 
   test.each([true, false])(

@@ -68,7 +68,7 @@ describe('hold', () => {
   });
 
   test.each([
-    [undefined, 'hold takes an object'],
+    [undefined, 'after the key and the value'],
     [{}, 'ttlMs of hold must be'],
     [{ ttlMs: 999 }, 'from 1000 to 300000'],
     [{ ttlMs: 300_001 }, '5 minutes'],
