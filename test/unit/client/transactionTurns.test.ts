@@ -13,6 +13,7 @@ import {
 } from '../../../src/client/transactions/ContendedKeys';
 import { TRANSACTION_LOGS_MAX } from '../../../src/shared/limits';
 import type { Transactions } from '../../../src/client/transactions/Transactions';
+import { pairRead } from '../../../src/client/transactions/Read';
 import { WRITER_PLAN } from '../../../src/client/transactions/ReadPlan';
 import { txOf } from '../../../src/client/transactions/txOf';
 import { NOTHING, wait } from '../../../src/client/waits';
@@ -216,6 +217,13 @@ describe('the first run of a transaction', () => {
     });
     const { results, ms } = await together(first, add, reading);
     expect([results[2], ms[2]]).toEqual([1, 50]);
+  });
+
+  test('waits for the next commit of only the key that it has read out of turn', async () => {
+    await contend('b');
+    const nextPair = jest.spyOn(KeyTurns.prototype, 'nextPair');
+    await besideWriters((tx) => Promise.all([get(tx), get(tx, 'b')]), { writers: 5 });
+    expect(new Set(nextPair.mock.contexts).size).toBe(1);
   });
 
   test('is the only one if it reads out of turn, and catches the error of too many writes', async () => {
@@ -479,6 +487,48 @@ describe('the pair of the last commit', () => {
 
   test('is not used again after a refused commit', async () => {
     expect((await together(add, losing('a'), add)).runs).toEqual([1, 2, 1]);
+  });
+});
+
+describe('the pair of the next commit', () => {
+  const pair = pairRead('a', null, { index: 1, identity: IDENTITY });
+  const holder = { isRetry: false, wake: NOTHING };
+
+  /** The turns of a key that was read once, and then had this many commits in a row. */
+  function afterCommits(count: number): KeyTurns {
+    const turns = new KeyTurns();
+    turns.join(holder);
+    turns.wasRead(10);
+    for (let left = count; left > 0; left--) {
+      turns.committing();
+      turns.committed(pair, 10);
+    }
+    return turns;
+  }
+
+  test('is not waited for if nobody has the turn', () => {
+    const turns = afterCommits(1);
+    turns.leave(holder);
+    expect(turns.nextPair()).toBeNull();
+  });
+
+  test('is not waited for if a gap comes first', () => {
+    expect(afterCommits(CLIENT_TURNS_BEFORE_GAP).nextPair()).not.toBeNull();
+    expect(afterCommits(CLIENT_TURNS_BEFORE_GAP + 1).nextPair()).toBeNull();
+  });
+
+  test('is waited for no longer if the holder has to read the key', async () => {
+    const turns = afterCommits(1);
+    const next = turns.nextPair();
+    turns.lastPair(performance.now() + 1, performance.now() + 1);
+    expect(await Promise.race([next, afterPromises('waits')])).toBeNull();
+  });
+
+  test('leaves no timer when it has come', async () => {
+    const [turns, timers] = [afterCommits(1), jest.getTimerCount()];
+    const next = turns.nextPair();
+    turns.committed(pair, 10);
+    expect([await next, jest.getTimerCount()]).toEqual([pair, timers]);
   });
 });
 

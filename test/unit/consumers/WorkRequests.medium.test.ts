@@ -2,6 +2,7 @@ import { RequestError, retryConsumer, skipEvent } from '../../../src';
 import type { WorkCall } from '../../../src/api';
 import { Intake } from '../../../src/consumers/keys/Intake';
 import { CONTENDED_REST_MS, READ_STEP_LOGS } from '../../../src/limits/work';
+import { NodeReads } from '../../../src/mokka/requests/NodeReads';
 import { BEHIND_KEYS_MAX } from '../../../src/shared/consumers/recordLimits';
 import { AHEAD_EVENTS_MAX, RETRY_MS, type Ticket } from '../../../src/shared/consumers/work';
 import { awaited, fail, outcomeOf, pass, RECORDS, sleep, TestedNode } from '../client/consumers/TestedNode';
@@ -92,6 +93,28 @@ describe('a request', () => {
     const worker = await idleWorker();
     const ahead = 3 * READ_STEP_LOGS;
     expect((await worker.take({ ahead })).length).toBeGreaterThan(2 * READ_STEP_LOGS);
+  });
+
+  test.each([
+    ['has read all', 0],
+    ['waits for an event that is not due', 60_000],
+  ])('that fetches ahead waits for no further step if the main reader %s', async (_, minAgeMs) => {
+    const worker = new PlainWorker();
+    await worker.take({ limit: 0, minAgeMs });
+    await pass(2000);
+    await append('a');
+    await pass(5);
+    const turns = jest.spyOn(NodeReads.prototype, 'turn');
+    await worker.take({ ahead: AHEAD_EVENTS_MAX, minAgeMs });
+    expect(turns.mock.calls.length).toBeLessThanOrEqual(1);
+  });
+
+  test('that fetches ahead is answered before the main reader has passed a long row of one key', async () => {
+    const worker = await idleWorker();
+    const takes = jest.spyOn(Intake.prototype, 'take');
+    await append('a', 'b', ...Array<string>(7 * READ_STEP_LOGS).fill('a'));
+    const taken = worker.send({ ahead: READ_STEP_LOGS }).then(() => takes.mock.calls.length);
+    expect(await awaited(taken)).toBeLessThan(7 * READ_STEP_LOGS);
   });
 
   test('of a later epoch than the leader’s is refused', async () => {

@@ -260,6 +260,7 @@ const TOO_MANY = Array<number>(FORWARD_PUSHES_MAX + 1).fill(1);
 const refusing = (refusal: unknown[]) => [5, 1, 1, Buffer.alloc(0), [refusal], [false], [1]];
 
 test.each([
+  [[8, 1, 5]],
   [[4, pushBytes(0, 30), [1]]],
   [[5, 1, 1, committedBytes(1), [], [], [1]]],
   [refusing([ID, 1, 'STALE_NONCE', null, null])],
@@ -270,14 +271,14 @@ test.each([
 test.each([
   ['an unknown type', [99, 1]],
   ['no array', { type: 1 }],
-  ['a negative term', [3, -1, 5]],
-  ['a fraction', [3, 1.5, 5]],
-  ['a term beyond 2^53', [3, 2 ** 53, 5]],
-  ['a term that no entry can hold', [3, ENTRY_NUMBER_MAX + 1, 5]],
+  ['a negative term', [8, -1, 5]],
+  ['a fraction', [8, 1.5, 5]],
+  ['a term beyond 2^53', [8, 2 ** 53, 5]],
+  ['a term that no entry can hold', [8, ENTRY_NUMBER_MAX + 1, 5]],
   ['a match that no entry can hold', [2, 1, 1, true, ENTRY_NUMBER_MAX + 1, null, 0, true]],
-  ['a field too many', [3, 1, 5, 5]],
-  ['a field too few', [3, 1]],
-  ['text for a number', [3, '1', 5]],
+  ['a field too many', [8, 1, 5, 5]],
+  ['a field too few', [8, 1]],
+  ['text for a number', [8, '1', 5]],
   ['entries that are no bytes', [1, 1, 1, 0, 0, HASH, null, 0, 'x']],
   ['a list of entries', [1, 1, 1, 0, 0, HASH, null, 0, [emptyEntry(1, 1)]]],
   ['an entry that is cut short', [1, 1, 1, 5, 1, HASH, null, 0, emptyEntry(6, 1).subarray(0, -1)]],

@@ -1,3 +1,4 @@
+import { KEY_STEPS_A_FLUSH } from '../../../../src/mokka/replication/LastLogs';
 import { RequestError } from '../../../../src/shared/requestErrors';
 import { LoneNode } from '../LoneNode';
 
@@ -89,6 +90,15 @@ test('of many pushes with the same ifKeyLast one is stored, and all others fail'
   for (const [at, one] of all.entries())
     if (one.status === 'rejected')
       expect(one.reason).toMatchObject({ code: 'CONDITION_FAILED', lastIndex: (at % 3) + 1 });
+});
+
+test('pushes with ifKeyLast are all stored, if their keys need more steps than one flush has', async () => {
+  const keys = Array.from({ length: 3 * KEY_STEPS_A_FLUSH }, (_, at) => `k${at}`);
+  await Promise.all(keys.map((key) => node.logApi.push(key, { value: 'first' })));
+  const stored = await Promise.all(
+    keys.map((key, at) => node.logApi.push(key, { value: 'second' }, { ifKeyLast: at + 1 })),
+  );
+  expect(stored.at(-1)).toMatchObject({ index: 2 * keys.length });
 });
 
 test('in a trimmed log, a push for a key without a later log fails with the floor, and succeeds when it names the floor', async () => {

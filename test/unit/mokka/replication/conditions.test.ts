@@ -109,7 +109,7 @@ describe('a push that names the last log of its key', () => {
   });
 
   test.each([true, false])(
-    'is appended if it names the floor, also for a key that was watched before (the leader has carried out the trim: %p)',
+    'is appended if it names the floor, also for a key that was searched before (the leader has carried out the trim: %p)',
     (isCarriedOut) => {
       for (const nonce of [1, 2, 3]) propose(nonce, nonce === 3 ? 'z' : 'x');
       bus.settle('a');
@@ -127,6 +127,17 @@ describe('a push that names the last log of its key', () => {
       expect(propose(10, 'x', 3).failed).toMatchObject([{ lastLogNumber: 4 }]);
     },
   );
+
+  test('is refused by a staged log of a key beyond ASCII', () => {
+    propose(1, 'ключ');
+    expect(propose(2, 'ключ', 0).failed).toMatchObject([{ lastLogNumber: 1 }]);
+  });
+
+  test('waits while the leader searches for older trims', () => {
+    const search = jest.spyOn(bus.log('a').localLog.readBack, 'findOlderTrims').mockReturnValueOnce(false);
+    propose(1, 'x', 0);
+    expect(search).toHaveLastReturnedWith(true);
+  });
 
   test('succeeds again when it is retried after a success', () => {
     const first = propose(1, 'x', 0);

@@ -93,6 +93,12 @@ test.each(['staged', 'written'])(
   },
 );
 
+test('a staged log of a key beyond ASCII fails a condition before it', () => {
+  const bus = filled();
+  bus.transact([put('ключ')]);
+  expect(bus.transact(EVENT, [{ key: 'ключ', ifNoLogAfter: 5 }])).toMatchObject({ lastLogNumber: 6 });
+});
+
 test('a check without writes ignores a log that is not committed', async () => {
   const bus = filled();
   bus.write(null, 'never', 'v');
