@@ -288,6 +288,7 @@ export class ConsumerWork implements SavedWorkers {
    * otherwise get one step's events in each answer, and a request costs as much as a hundred events.
    */
   private async awaitReader(events: number): Promise<void> {
+    this.reader.passOtherLogs();
     this.reader.wake();
     for (let left = events; left > 0 && this.reader.isReading; left -= READ_STEP_LOGS)
       await this.parts.node.reads.turn();

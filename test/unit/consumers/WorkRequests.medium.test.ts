@@ -104,6 +104,8 @@ describe('a request', () => {
     await pass(2000);
     await append('a');
     await pass(5);
+    await node.appendMany([{ key: 'of another prefix', value: '' }]);
+    await pass(5);
     const turns = jest.spyOn(NodeReads.prototype, 'turn');
     await worker.take({ ahead: AHEAD_EVENTS_MAX, minAgeMs });
     expect(turns.mock.calls.length).toBeLessThanOrEqual(1);
