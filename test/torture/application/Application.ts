@@ -196,11 +196,12 @@ export class Application {
         () => without(ids, done()).length === 0,
         () => `but not ${String(without(ids, done())[0])}`,
       );
-    await supervisor.until(
-      `the read model counts ${ordered}`,
-      () => this.sold >= ordered,
-      () => `but only ${this.sold}`,
-    );
+    // On a busy machine, each sample blocks the programs. Then this consumer runs one call at a time, and lags.
+    for (let last = this.sold; last < ordered; last = this.sold)
+      await supervisor.until(
+        `the read model gets on from ${last} towards ${ordered}`,
+        () => this.sold > last,
+      );
     await eachHas('an invoice', () => observer.invoices);
     await eachHas('a mail', () => supervisor.linesOf(MAILS_FILE));
     await eachHas('a reminder', () => this.reminded, all.slice(0, remindedOrders));
