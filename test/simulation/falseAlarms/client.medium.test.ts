@@ -11,6 +11,7 @@ import { InstanceChecks } from '../client/checks/InstanceChecks';
 import { LASTING_MS, LockChecks } from '../client/checks/LockChecks';
 import { MS } from '../client/ClientProcess';
 import { ClientSchedule } from '../client/ClientSchedule';
+import { BadEvents } from '../client/consumers/BadEvents';
 import { Handlers } from '../client/consumers/handler';
 import { consumerPlanOf, NAME, RECORDS, type ConsumerPlan } from '../client/consumers/plan';
 import { Worker } from '../client/consumers/Worker';
@@ -202,6 +203,22 @@ test('a handler that must always fail throws when it wakes before its timeout', 
     world.cluster.runUntil(1000 * MS);
   });
   expect(failed).toHaveBeenCalledWith(new Error('of the handler'));
+});
+
+test.each([
+  ['stays bad while the records have room for both', 2, true],
+  ['succeeds if only one record fits, since the consumer then takes no new events', 1, false],
+])('one of two bad events, with another key undone, %s', async (_, room, isHarmful) => {
+  const judged = jest.fn();
+  await brokenRules(({ world }) => {
+    const events = new BadEvents(world, { ...PLAN, maxAttempts: [undefined], room });
+    const unfinished = [1, 2, 3].map(
+      () => ({ sequence: {}, success: null, grave: null }) as unknown as Run['event'],
+    );
+    events['bad'].push(...unfinished.slice(0, 2));
+    judged(events.isHarmful({ event: unfinished[0], attempt: 2 } as Run, unfinished));
+  });
+  expect(judged).toHaveBeenCalledWith(isHarmful);
 });
 
 test.each([

@@ -47,11 +47,15 @@ export class BadEvents {
       world.cluster.violated(`Other keys: event ${index} is blamed for the end of a worker`);
   }
 
-  /** A bad event stays bad until it dies, or else until its attempt has risen and the other keys are done. */
+  /**
+   * A bad event stays bad until it dies, or else until its attempt has risen and the other keys are done.
+   * Those need not be done while a bad event has no room for its record: the consumer then takes no new ones.
+   */
   isHarmful({ event, attempt }: Run, unfinished: readonly Event[]): boolean {
     if (!this.bad.includes(event) || isDone(event)) return false;
     const waits = ({ sequence }: Event): boolean =>
       this.bad.some((each) => each.sequence === sequence && !isDone(each));
-    return alwaysDies(this.plan) || attempt < LAST_ATTEMPT || !unfinished.every(waits);
+    if (alwaysDies(this.plan) || attempt < LAST_ATTEMPT) return true;
+    return this.bad.length <= this.plan.room && !unfinished.every(waits);
   }
 }
