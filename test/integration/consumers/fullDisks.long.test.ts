@@ -44,7 +44,7 @@ function makeRoom(): void {
 }
 
 mounting(
-  'on full disks, a working consumer and a new one say so and start no handler; with room they repeat nothing',
+  'on full disks, a working consumer and a new one say so and get no event; with room they repeat nothing',
   async () => {
     const both = [new Mailers(http, 'working'), new Mailers(http, 'new')] as const;
     const [working, late] = both;
@@ -60,7 +60,8 @@ mounting(
     await late.start({ options });
     // An instance tries again after a second. The working one would have sent all its mails in that time.
     await late.printed(/(nothing was stored[^]*){2}/);
-    expect(working.mails.length).toBeLessThanOrEqual(100 + CONCURRENCY);
+    // It only ends what it had: its running calls, and at most as many fetched ahead as it had finished.
+    expect(working.mails.length).toBeLessThanOrEqual(100 + CONCURRENCY + 100);
     expect(late.mails).toEqual([]);
     makeRoom();
     for (const mailers of both) {
