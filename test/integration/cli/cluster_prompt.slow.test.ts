@@ -25,14 +25,18 @@ inTerminal(
     await terminal.shows(idle(/node 0 stopped {2}node 1 \w+er {2}node 2 \w+er {2}term \d+ {2}1 log/));
     terminal.type('add_log lost test');
     await terminal.shows(/NODE_UNREACHABLE: the node of this prompt does not answer/);
+    // Lines that reach a busy prompt together are a paste. So each one waits until the last was read.
     terminal.type('use 1');
+    await terminal.shows(/> use 1\ncommands go to node 1/);
     terminal.type('add_log after failover');
     await terminal.shows(/^index +2$[^]*^value +failover$/m);
     terminal.press('-l', 'add_log being typed');
     await terminal.shows(/\nenter command > add_log being typed\nnode 0 stopped .* {2}2 logs$/);
     terminal.press('C-c');
     terminal.type('start 0');
+    await terminal.shows(/^starting node 0$/m);
     terminal.type('use 0');
+    await terminal.shows(/> use 0\ncommands go to node 0/);
     // Typed while the node still starts: it waits for it.
     terminal.type('info');
     await terminal.shows(/^node +0 \((follower|candidate)\)$/m);
